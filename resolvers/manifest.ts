@@ -34,6 +34,8 @@ export type ManifestType =
 export interface ManifestObject {
   readonly fields: ByName<ManifestOutput>;
   readonly serverOnly?: readonly string[];
+  /** Those of `serverOnly` that are non-null. Released clients pass over it. */
+  readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
   /** V77. The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
   readonly shared?: ByName<{ readonly output: ManifestOutput; readonly property?: string | undefined }>;

@@ -12,6 +12,7 @@ import {
   isEnumType,
   isInputObjectType,
   isInterfaceType,
+  isNonNullType,
   isScalarType,
   isSpecifiedScalarType,
   isUnionType,
@@ -76,6 +77,11 @@ const rootTypes = ['Query', 'Mutation', 'Subscription'];
 
 /** Those of an attachment that sync with its row. */
 const recordFields = ['id', 'size', 'sha256', 'filename', 'contentType', 'metadata'];
+
+function nonNullOf(fields: readonly Field[]): Pick<ManifestObject, 'nonNull'> {
+  const nonNull = fields.filter(({ type }) => isNonNullType(type)).map(({ name }) => name);
+  return nonNull.length > 0 ? { nonNull } : {};
+}
 
 class TypeList {
   readonly #schema: GraphQLSchema;
@@ -150,6 +156,7 @@ class TypeList {
       return {
         fields: this.outputs(all.filter(({ name }) => recordFields.includes(name))),
         serverOnly,
+        ...nonNullOf(all.filter(({ name }) => serverOnly.includes(name))),
         is: 'attachment',
       };
     }
@@ -160,6 +167,7 @@ class TypeList {
     return {
       fields: this.outputs(all.filter((field) => !serverOnly.includes(field))),
       ...(serverOnly.length > 0 && { serverOnly: serverOnly.map(({ name }) => name) }),
+      ...nonNullOf(serverOnly),
       ...(isCustom ? { is: 'custom' } : isNode && { is: 'node' }),
       ...(interfaces.length > 0 && { interfaces: interfaces.map((one) => this.#spelt(one)) }),
       ...((isCustom || isNode) && this.shared(all)),

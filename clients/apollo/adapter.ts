@@ -1,13 +1,14 @@
 /** Apollo's first link, which answers each operation from the live queries, and what else Apollo must be told. */
 import type * as Apollo from '@apollo/client';
+import { ignore } from '../../common/ignore.ts';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { continuationOf } from '../libraries/continuation.ts';
-import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
+import { asSuccess, typeSafe, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
-import { isHole, isLocal, isSuperseded, isUnreachable } from '../libraries/results.ts';
+import { isHole, isLocal, isSuperseded, isUnreachable, type PageResult } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
 import { lacksObject, withCachedValues } from './cached-values.ts';
 import { ApolloLink, Observable } from './library.ts';
@@ -33,15 +34,25 @@ function finish(observer: Observer, result: Result): void {
   observer.complete();
 }
 
-/** An app learns of an error from its observable. */
-const ignore = (): void => {};
-
 /** Has an observable show what the cache has, whatever its policy is. */
 function readCache(observable: Apollo.ObservableQuery): void {
   const { fetchPolicy, pollInterval } = observable.options;
   observable.reobserve({ fetchPolicy: 'cache-only', ...(pollInterval && { pollInterval: 0 }) }).catch(ignore);
   observable.options.fetchPolicy = fetchPolicy;
   if (pollInterval) observable.startPolling(pollInterval);
+}
+
+/** `NetworkStatus.poll`. Like a refetch, a poll uses its options only once. */
+const pollStatus = 6;
+
+/**
+ * Has an observable of Apollo 3 drop its data and report `loading`. A read of the empty cache would end its loading.
+ * Apollo tells only of a new network status, and the observable is refetching already, so this fetch poses as a poll.
+ */
+function showLoading(observable: Apollo.ObservableQuery): void {
+  const fetchPolicy = observable.options.fetchPolicy === 'no-cache' ? 'no-cache' : 'network-only';
+  const reobserve: (options: object, networkStatus: number) => Promise<unknown> = observable.reobserve.bind(observable);
+  reobserve({ fetchPolicy, pollInterval: 0, notifyOnNetworkStatusChange: true }, pollStatus).catch(ignore);
 }
 
 /** The result of a query tells a live query nothing new. It may lack unsent writes, later pages or displaced fields. */
@@ -72,7 +83,12 @@ export class Adapter {
       show: (changed) => this.cache.together(() => this.#show(changed)),
       forget: () => this.#forget(),
     });
-    this.cache = new LiveCache(apollo, this.queries, (query) => this.#isWritable(query));
+    this.cache = new LiveCache(apollo, this.queries, {
+      isWritable: (query) => this.#isWritable(query),
+      takeErrors: (query) => this.#takeErrors(query),
+      dataOf: (query, { request, result }) =>
+        this.#usable(request, result, this.#takeErrors(query) ? 'all' : 'none').data,
+    });
     this.mounted = new MountedQueries(apollo, this.queries, (one) => this.#isHydrated(one), client.connection.lifetime);
     this.lists = new OpenLists(this.queries, this.cache);
     const emptied = async () => {
@@ -100,10 +116,11 @@ export class Adapter {
     const isEcho: EchoTest = (other, isComplete) => other.request.query === query || isEchoOfQuery(other, isComplete);
     return new Promise((resolve) => {
       this.queries.query({ ...request, options: { fresh } }, (result) => {
-        const { data, errors } = this.#usable(request, result);
+        const usable = this.#usable(request, result);
+        const { data, errors } = usable;
         const write = () => this.#apollo.writeQuery({ query, variables, data, overwrite });
         if (!errors && this.#noteAnswer(request, result)) this.cache.echo(isEcho, write);
-        resolve(!errors || isUnreachable(result));
+        resolve(!errors || isUnreachable(usable));
       });
     });
   }
@@ -136,15 +153,20 @@ export class Adapter {
     return this.queries.query({ ...request, options: { fresh: !isLenient || undefined } }, (answer) => {
       // In the place of a page, the cache may have the whole list.
       if (hints.isPage && lacksObject(operation, answer)) return finish(observer, { ...answer, data: undefined });
-      const cached =
-        own && isLazy && isUnreachable(answer) && this.#apollo.cache.readQuery<Result['data']>(own.request);
-      const result = cached ? { data: cached, extensions: { source: 'device' } as const } : answer;
-      const usable = this.#usable(operation, result, hints.errorPolicy ?? (takesErrors ? 'all' : 'none'));
+      const errorPolicy = hints.errorPolicy ?? (takesErrors ? 'all' : 'none');
+      const isUnanswered = isLazy && isUnreachable(this.#usable(operation, answer, errorPolicy));
+      const result = (own && isUnanswered && this.#cachedResult(own)) || answer;
+      const usable = this.#usable(operation, result, errorPolicy);
       if (own === undefined) this.#noteAnswer(operation, result);
       const isEcho: EchoTest = (query, isComplete) =>
         query === own || isSuperseded(result) || isEchoOfQuery(query, isComplete);
       this.cache.echo(isEcho, () => finish(observer, usable));
     });
+  }
+
+  #cachedResult({ request }: ApolloQuery): Result | undefined {
+    const data = this.#apollo.cache.readQuery<Result['data']>(request);
+    return data && !this.cache.placeholders.areIn(data) ? { data, extensions: { source: 'device' } } : undefined;
   }
 
   #mutate(operation: Operation, request: Request, observer: Observer): void {
@@ -161,7 +183,7 @@ export class Adapter {
       const isEcho: EchoTest = (query) => guess.hasChanged(query) && (isOnDevice(query) || hasAllWrites);
       this.lists.noteNews(result.data);
       const filled = withGuessedValues(result, optimisticResponse);
-      this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, filled))));
+      this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, filled, 'all'))));
       this.cache.guesses.delete(guess);
       if (this.isVersion3 && optimisticResponse && isLocal(result)) this.#showGuessed();
       void this.#awaitVerdict(result);
@@ -178,12 +200,23 @@ export class Adapter {
     return this.queries.subscribe(request, take, () => observer.complete());
   }
 
-  /** A field that the device lacks costs only itself. With its error, Apollo's default policy would drop all data. */
-  #usable(selection: Selection, answer: Result, errorPolicy?: string): Result {
-    const result = withCachedValues(this.#apollo.cache, selection, answer);
+  /**
+   * What Apollo gets for a result in which the device may lack values (W66). The cache supplies those that it has.
+   * - The policy `all` gets null and an error for each other value.
+   * - Otherwise a nullable field is null without an error, for which Apollo would drop all data.
+   * - A non-null field leaves its new row out, or else fails the query.
+   */
+  #usable(selection: Selection, answer: PageResult, errorPolicy?: string): Result {
+    const filled = withCachedValues(this.#apollo.cache, selection, answer);
+    if (errorPolicy === 'all') {
+      const { seen: _, ...whole } = filled;
+      this.cache.placeholders.note(whole);
+      return whole;
+    }
+    const result = typeSafe(filled);
     const { errors, ...rest } = result;
     const hasValues = Object.entries(result.data ?? {}).some(([key, value]) => key !== '__typename' && value !== null);
-    return errorPolicy !== 'all' && hasValues && errors?.every((error) => isHole(error, result)) ? rest : result;
+    return hasValues && errors?.every((error) => isHole(error, result)) ? rest : result;
   }
 
   /** W61. Whether the cache has the query from elsewhere, such as a server's render, and may be ahead of the device. */
@@ -201,11 +234,18 @@ export class Adapter {
     return !isLess;
   }
 
+  #takeErrors(query: ApolloQuery): boolean {
+    const observables = this.mounted.observablesOf(query);
+    return observables.length > 0 && observables.every(({ options }) => options.errorPolicy === 'all');
+  }
+
   /** Whether Apollo would write such a result itself. */
   #isWritable(query: ApolloQuery): boolean {
     const result = query.shown[0]?.result;
     if (!result?.data || (result.extensions.partial && !this.#noteAnswer(query.request, result))) return false;
-    const isValid = !result.errors || !this.#usable(query.request, result).errors;
+    const usable = result.errors ? this.#usable(query.request, result) : result;
+    if (!usable.data && !this.#takeErrors(query)) return false;
+    const isValid = !usable.errors;
     return this.mounted
       .observablesOf(query)
       .some(
@@ -228,9 +268,10 @@ export class Adapter {
     const [first, ...later] = query.shown;
     const { fetchPolicy, errorPolicy } = observable.options;
     const isInUse = fetchPolicy !== 'standby' && observable.hasObservers();
-    if (!first || !isInUse || this.mounted.queryOf(observable) !== query || isUnreachable(first.result)) return;
-    const current = currentOf(observable);
+    if (!first || !isInUse || this.mounted.queryOf(observable) !== query) return;
     const result = this.#usable(first.request, first.result, errorPolicy);
+    if (isUnreachable(result)) return;
+    const current = currentOf(observable);
     // Apollo 3 has `errors` under the policy `all`.
     const hasError = current.error !== undefined || Reflect.get(current, 'errors') !== undefined;
     if (current.loading) return;
@@ -241,8 +282,8 @@ export class Adapter {
     }
     let { data } = result;
     for (const { request, result } of later) {
-      const page = { fetchMoreResult: result.data, variables: request.variables };
-      if (request.merge && data && result.data) data = request.merge(data, page) as Result['data'];
+      const page = { fetchMoreResult: this.#usable(request, result, errorPolicy).data, variables: request.variables };
+      if (request.merge && data && page.fetchMoreResult) data = request.merge(data, page) as Result['data'];
     }
     // Apollo 3 writes the result a microtask later.
     this.cache.echoForThisTask(
@@ -283,6 +324,9 @@ export class Adapter {
     void this.#apollo.cache.reset();
     this.#apollo.reFetchObservableQueries().catch(ignore);
     // An observable keeps its data while it refetches, and after an error. A read of the empty cache drops them.
-    for (const observable of this.mounted.active()) readCache(observable);
+    for (const observable of this.mounted.active()) {
+      if (this.isVersion3 && observable.options.fetchPolicy !== 'cache-only') showLoading(observable);
+      else readCache(observable);
+    }
   }
 }

@@ -5,7 +5,7 @@ import { memoized } from '../../common/memoized.ts';
 import type { Result } from '../client/api/types.ts';
 import { isContainer, valueAt } from '../libraries/data.ts';
 import { type ErrorPath, withKnownValues } from '../libraries/holes.ts';
-import { isHole } from '../libraries/results.ts';
+import { isHole, type PageResult } from '../libraries/results.ts';
 import type { Selection } from './requests.ts';
 
 /** By response key, a query for each field of a document. */
@@ -39,7 +39,7 @@ export function lacksObject({ query }: Selection, result: Result): boolean {
   return lacks;
 }
 
-export function withCachedValues(cache: ApolloCache, { query, variables }: Selection, result: Result): Result {
+export function withCachedValues(cache: ApolloCache, { query, variables }: Selection, result: PageResult): PageResult {
   /** Reads from the nearest object with an identity. A place in a list may hold another item by now. */
   function cachedAt(path: ErrorPath): unknown {
     for (let depth = path.length - 1; typeof path[depth] === 'string'; depth -= 1) {

@@ -4,8 +4,9 @@
  */
 import type { ApolloClient, Cache, ObservableQuery, OperationVariables } from '@apollo/client';
 import type { Adapter } from './adapter.ts';
+import { joinerOf } from './connection-pages.ts';
 import { Observable } from './library.ts';
-import { probe, withHints } from './requests.ts';
+import { type ApolloRequest, probe, withHints } from './requests.ts';
 
 export function installHooks(apollo: ApolloClient, adapter: Adapter): void {
   hookReads(apollo, adapter);
@@ -76,19 +77,33 @@ function hookWatchQuery(apollo: ApolloClient, adapter: Adapter): void {
   Object.assign(apollo, { watchQuery: hooked });
 }
 
-/** W62. Live pages are merged anew at each change. A link learns neither a page's list nor its `updateQuery`. */
-function hookFetchMore(apollo: ApolloClient, { queries, mounted }: Adapter, observable: ObservableQuery): void {
+/**
+ * The adapter joins live pages anew at each change, so it needs each page's list and `updateQuery`. A link learns
+ * neither (W62).
+ */
+function hookFetchMore(apollo: ApolloClient, { queries, mounted, cache }: Adapter, observable: ObservableQuery): void {
   const fetchMore = observable.fetchMore.bind(observable);
+  /** Undefined also for a query of another API, which no probe reaches. */
+  function defaultMerge(page: Parameters<typeof probe>[1]): ApolloRequest['merge'] {
+    let merge: ApolloRequest['merge'];
+    void probe(apollo, page, (request) => {
+      const data = mounted.queryOf(observable)?.shown[0]?.result.data ?? cache.stored(observable).result;
+      const isCached = observable.options.fetchPolicy !== 'no-cache';
+      merge = joinerOf({ cache: isCached ? apollo.cache : undefined, list: observable, page: request, data });
+    });
+    return merge;
+  }
   function hooked(options: ObservableQuery.FetchMoreOptions<unknown, OperationVariables>) {
-    const { query = observable.options.query, context = observable.options.context, updateQuery: merge } = options;
+    const { query = observable.options.query, context = observable.options.context } = options;
+    const variables = { ...(options.query ? {} : observable.variables), ...options.variables };
+    mounted.update();
+    const merge = options.updateQuery ?? defaultMerge({ query, variables, context });
     const { userChanges } = queries;
     // V25. The list that the page continues has gone with its user.
     const updateQuery: typeof merge = (previous, page) =>
       userChanges === queries.userChanges ? merge?.(previous, page) : previous;
     const hinted = withHints(context, { isLenient: true, isPage: true, errorPolicy: options.errorPolicy });
-    mounted.update();
     const fetched = fetchMore({ ...options, context: hinted, updateQuery: merge && updateQuery });
-    const variables = { ...(options.query ? {} : observable.variables), ...options.variables };
     void probe(apollo, { query, variables, context }, (request) => {
       const live = mounted.queryOf(observable);
       const end = live && queries.addPage(live, { ...request, merge });

@@ -7,12 +7,14 @@
 import type { ApolloCache, ApolloClient, Cache, InMemoryCache } from '@apollo/client';
 import { parse } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
+import type { Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { typesWithoutIdentity } from '../libraries/context.ts';
 import { jsonOf, repeatedRows } from '../libraries/data.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
-import { isLocal, isSuperseded, isUnreachable } from '../libraries/results.ts';
-import { withCachedValues } from './cached-values.ts';
+import type { ShownPage } from '../libraries/paged-list.ts';
+import { isLocal, isSuperseded, isUnreachable, lacksNonNull } from '../libraries/results.ts';
+import { Placeholders } from './placeholders.ts';
 import type { ApolloQuery, ApolloRequest, Selection } from './requests.ts';
 
 type Diff = Cache.DiffResult<unknown>;
@@ -25,6 +27,15 @@ export interface Guess {
   hasEffect: boolean;
   /** Whether the query has had a result since the mutation began. */
   hasChanged(query: ApolloQuery): boolean;
+}
+
+/** What the cache must know of the observables that show a query. */
+interface Readers {
+  isWritable(query: ApolloQuery): boolean;
+  /** Whether all of them accept a null in a non-null field, beside its error. */
+  takeErrors(query: ApolloQuery): boolean;
+  /** The data to write for a page of the query. */
+  dataOf(query: ApolloQuery, page: ShownPage<ApolloRequest>): Result['data'];
 }
 
 interface Entry {
@@ -53,9 +64,10 @@ export const isOnDevice = ({ shown }: ApolloQuery): boolean => shown.every(({ re
 
 export class LiveCache {
   readonly guesses = new Set<Guess>();
+  readonly placeholders: Placeholders = new Placeholders();
   readonly #apollo: ApolloClient;
   readonly #queries: LiveQueries<ApolloRequest>;
-  readonly #isWritable: (query: ApolloQuery) => boolean;
+  readonly #readers: Readers;
   readonly #diff: ApolloCache['diff'];
   readonly #echoTests = new Set<EchoTest>();
   #entries = new WeakMap<ApolloQuery, Entry>();
@@ -69,10 +81,10 @@ export class LiveCache {
   #holding: ReturnType<typeof setTimeout> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(apollo: ApolloClient, queries: LiveQueries<ApolloRequest>, isWritable: (query: ApolloQuery) => boolean) {
+  constructor(apollo: ApolloClient, queries: LiveQueries<ApolloRequest>, readers: Readers) {
     this.#apollo = apollo;
     this.#queries = queries;
-    this.#isWritable = isWritable;
+    this.#readers = readers;
     this.#diff = apollo.cache.diff.bind(apollo.cache);
     const { policies }: ApolloCache & Partial<Pick<InMemoryCache, 'policies'>> = apollo.cache;
     for (const type of typesWithoutIdentity) policies?.addTypePolicies({ [type]: { keyFields: false } });
@@ -93,9 +105,13 @@ export class LiveCache {
     if (this.isHidden) return missing();
     const first = query?.shown[0]?.result;
     if (first && !first.data && !isUnreachable(first)) return missing();
-    const entry = query && first?.data && this.#entries.get(query);
+    const entry = query && first?.data ? this.#entries.get(query) : undefined;
     const diff = this.#diff(options);
-    if (!entry) return diff;
+    if (!options.id && this.#mayNotShow(diff.result, query)) {
+      if (entry && !this.#isWriting) this.#schedule();
+      return entry?.whole ? { ...entry.whole } : missing();
+    }
+    if (!query || !entry) return diff;
     const stored = this.stored(query.request);
     const isChanged = stored.result !== entry.seen;
     if (!this.#isWriting) this.#schedule();
@@ -144,7 +160,7 @@ export class LiveCache {
   /** Writes new results, and the queries that have an echo. All observables hear of it at once. */
   repair(): void {
     const { cache } = this.#apollo;
-    const queries = this.#queries.all().filter((query) => query.loading === 0 && this.#isWritable(query));
+    const queries = this.#queries.all().filter((query) => query.loading === 0 && this.#readers.isWritable(query));
     const due = new Set<ApolloQuery>();
     // Type policies are functions of the app, which may throw.
     const each = (call: (query: ApolloQuery) => unknown) => {
@@ -203,8 +219,16 @@ export class LiveCache {
 
   #isEcho(query: ApolloQuery, { whole, shown }: Entry, { result, complete = false }: Diff): boolean {
     if (repeatedRows(result) > repeatedRows(whole?.result)) return true;
+    if (this.#mayNotShow(result, query)) return true;
     if (query.loading > 0 || shown !== query.shown) return false;
     return (!complete && isOnDevice(query)) || [...this.#echoTests].some((isEcho) => isEcho(query, complete));
+  }
+
+  /** Whether the cache has a placeholder where the query needs a value. A complete result has replaced them all. */
+  #mayNotShow(result: unknown, query: ApolloQuery | undefined): boolean {
+    if (query === undefined) return this.placeholders.areIn(result);
+    const isComplete = query.shown[0]?.result.data && !query.shown.some((page) => lacksNonNull(page.result));
+    return !isComplete && !this.#readers.takeErrors(query) && this.placeholders.areIn(result);
   }
 
   #isOverwritten(query: ApolloQuery): boolean {
@@ -216,10 +240,7 @@ export class LiveCache {
     const { cache } = this.#apollo;
     const { shown } = query;
     const list = { query: query.request.query, variables: query.request.variables, overwrite: true };
-    const pages = shown.map(({ request, result }) => ({
-      ...request,
-      data: withCachedValues(cache, request, result).data,
-    }));
+    const pages = shown.map((page) => ({ ...page.request, data: this.#readers.dataOf(query, page) }));
     this.#entries.set(query, { shown, seen: undefined, whole: undefined, isEdited: false });
     for (const [index, { query, variables, merge, data }] of pages.entries()) {
       if (!data) break;

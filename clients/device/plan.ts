@@ -30,6 +30,8 @@ import { NotSyncedError, needsServer, plainError } from './results.ts';
 import { nodesIn } from './syntax-nodes.ts';
 
 export interface SelectedField {
+  /** Whether the server's schema may forbid null. For a field that is left to the server, `type` does not tell. */
+  readonly isNonNull: boolean;
   readonly key: string;
   readonly name: string;
   readonly type: GraphQLOutputType;
@@ -84,6 +86,14 @@ export function planOf(
   return new Plan(schema, root, operation.selectionSet, scope, foreign);
 }
 
+/** The manifest does not list the root fields that only the server has, so any of them may be non-null. */
+function mayBeNonNull(type: GraphQLObjectType, name: string): boolean {
+  const { nonNull } = type.extensions;
+  if (Array.isArray(nonNull) && nonNull.includes(name)) return true;
+  const field = type.getFields()[name];
+  return field === undefined ? type.name === 'Query' : isNonNullType(field.type);
+}
+
 /**
  * A field that only the server can answer gets a resolver that throws NotSyncedError. In a subscription, and at the
  * root of a mutation, the methods throw that error.
@@ -115,12 +125,12 @@ export class Plan {
 
   /** With all that is selected below the field. */
   planned(field: SelectedField): PlannedField {
-    const { key, name, type, args, info, resolve } = field;
+    const { key, name, type, args, info, resolve, isNonNull } = field;
     try {
       if (resolve === undefined) throw needsServer(`the field ${name}`);
-      return { key, name, type, args, info, resolve, shape: this.#shapeOf(type, info.fieldNodes) };
+      return { key, name, type, args, info, resolve, isNonNull, shape: this.#shapeOf(type, info.fieldNodes) };
     } catch (error) {
-      return this.#leftToServer(key, name, info, error);
+      return this.#leftToServer(field, error);
     }
   }
 
@@ -130,19 +140,20 @@ export class Plan {
     if (!byType.has(typeName)) {
       const type = assertObjectType(this.#schema.getType(typeName));
       const info = { ...this.#scope, fieldNodes: nodes };
-      const { shape } = this.planned({ key: typeName, name: typeName, type, args: {}, info, resolve: () => undefined });
+      const field = { key: typeName, name: typeName, type, args: {}, info, isNonNull: false };
+      const { shape } = this.planned({ ...field, resolve: () => undefined });
       byType.set(typeName, 'fields' in shape ? shape.fields : undefined);
     }
     return byType.get(typeName);
   }
 
-  #leftToServer(key: string, name: string, info: Info, error: unknown): PlannedField {
+  #leftToServer(field: Omit<SelectedField, 'type' | 'args' | 'resolve'>, error: unknown): PlannedField {
     if (this.root === 'Subscription' || !(error instanceof NotSyncedError)) throw error;
     this.serverOnly.push(error);
     const resolve = () => {
       throw error;
     };
-    return { key, name, info, type: GraphQLString, args: {}, resolve, shape: this.#shapeOf(GraphQLString, []) };
+    return { ...field, type: GraphQLString, args: {}, resolve, shape: this.#shapeOf(GraphQLString, []) };
   }
 
   #shapeOf(type: GraphQLOutputType, nodes: readonly FieldNode[], isRequired = false): Shape {
@@ -189,11 +200,12 @@ export class Plan {
       const [node] = fieldNodes;
       const name = node.name.value;
       const info = { fieldNodes, fragments, variableValues };
+      const isNonNull = mayBeNonNull(type, name);
       try {
-        return { key, name, info, ...this.#bound(type, node) };
+        return { key, name, info, isNonNull, ...this.#bound(type, node) };
       } catch (error) {
         if (type.name === 'Mutation') throw error;
-        return this.#leftToServer(key, name, info, error);
+        return this.#leftToServer({ key, name, info, isNonNull }, error);
       }
     });
   }

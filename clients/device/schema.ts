@@ -118,7 +118,7 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
     const implied = type.is === 'node' || type.is === 'attachment' ? [manifest.names.Node] : [];
     const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));
-    return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is } });
+    return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is, nonNull: type.nonNull } });
   }
 
   for (const [name, type] of Object.entries(manifest.types)) types.set(name, namedType(name, type));

@@ -4,6 +4,7 @@
  */
 import { type DocumentNode, parse } from 'graphql';
 import { GrowingList } from './growing-list.ts';
+import { rearranged } from './holes.ts';
 import type { Page, Request } from './page.ts';
 import { type ShownPage, shownOf } from './paged-list.ts';
 import { resized, rowsAt, type Size, sizesOf, withoutRows } from './sizes.ts';
@@ -67,7 +68,7 @@ export class GrowingPages<Sent extends Request> {
       const continuing = later.filter((one) => this.has(one, size));
       data = withoutRows(data, size, new Set(continuing.flatMap(({ result }) => rowsAt(result?.data, size) ?? [])));
     }
-    return [{ request: page.request, result: { ...page.result, data } }];
+    return [{ request: page.request, result: rearranged(page.result, data) }];
   }
 
   #listsOf(page: Page<Sent>): readonly GrowingList[] {

@@ -9,7 +9,7 @@ import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';
-import { isLocal, isNotSynced, isSuperseded } from './results.ts';
+import { isLocal, isNotSynced, isSuperseded, lacksNonNull, type PageResult } from './results.ts';
 import type { Size } from './sizes.ts';
 
 interface LibraryCache<Sent extends Request> {
@@ -18,7 +18,7 @@ interface LibraryCache<Sent extends Request> {
   forget(): void;
 }
 
-type Deliver = (result: Result) => void;
+type Deliver = (result: PageResult) => void;
 
 export class LiveQueries<Sent extends Request> {
   readonly #client: OperationClient;
@@ -65,10 +65,16 @@ export class LiveQueries<Sent extends Request> {
     return connection.glance() === 'same' ? undefined : connection.presentUser();
   }
 
-  /** In the order in which to write them. The server's results lack unsent writes, so the device's come last. */
+  /**
+   * In the order in which to write them. The server's results lack unsent writes, and a result without a non-null value
+   * leaves new rows out. So the device's complete results come last.
+   */
   all(): readonly LiveQuery<Sent>[] {
-    const rank = ({ shown }: LiveQuery<Sent>) =>
-      isSuperseded(shown[0]?.result) ? -1 : Number(shown.every(({ result }) => isLocal(result)));
+    const rank = ({ shown }: LiveQuery<Sent>) => {
+      if (isSuperseded(shown[0]?.result)) return 0;
+      if (!shown.every(({ result }) => isLocal(result))) return 1;
+      return shown.some(({ result }) => lacksNonNull(result)) ? 2 : 3;
+    };
     return [...this.#queriesByKey.values()].sort((one, other) => rank(one) - rank(other));
   }
 

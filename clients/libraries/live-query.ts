@@ -4,8 +4,12 @@ import { continuationOf } from './continuation.ts';
 import { GrowingPages } from './growing-pages.ts';
 import { keyOf, type Page, type Request } from './page.ts';
 import { loadedOf, PagedList, type ShownPage } from './paged-list.ts';
-import { isLocal } from './results.ts';
+import { isLocal, lacksNonNull } from './results.ts';
 import type { Size } from './sizes.ts';
+
+/** A later page may be new to the device, but it belongs to a list that is on the screen, and must not fail that. */
+const asSeen = <Sent extends Request>(page: ShownPage<Sent>): ShownPage<Sent> =>
+  lacksNonNull(page.result) ? { ...page, result: { seen: {}, ...page.result } } : page;
 
 export class LiveQuery<Sent extends Request> {
   /** What the cache is to show, page by page. Empty before the first result. Each change makes a new array. */
@@ -117,7 +121,8 @@ export class LiveQuery<Sent extends Request> {
     if (!this.#hasNews() || this.pages.some(({ isPending }) => isPending)) return false;
     this.formerFirst = this.shown[0];
     const parts = [this.#first, ...this.#later];
-    this.shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : this.#growing.shownOf(part)));
+    const shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : this.#growing.shownOf(part)));
+    this.shown = shown.map((page, at) => (at === 0 ? page : asSeen(page)));
     this.#results = this.pages.map(({ result }) => result);
     return true;
   }

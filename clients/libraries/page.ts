@@ -3,7 +3,7 @@ import type { DocumentNode } from 'graphql';
 import type { LibraryOptions } from '../client/api/requests.ts';
 import type { OperationOptions, Result, WatchOptions } from '../client/api/types.ts';
 import { jsonOf } from './data.ts';
-import { isUnreachable } from './results.ts';
+import { isUnreachable, lacksNonNull, type PageResult } from './results.ts';
 
 export type Variables = Readonly<Record<string, unknown>>;
 
@@ -35,9 +35,9 @@ export class Page<Sent extends Request> {
   /** Undefined while the page is not watched. */
   key: string | undefined;
   /** The latest answer of the latest watch. Undefined until that watch has answered. */
-  answer: Result | undefined;
+  answer: PageResult | undefined;
   /** What the page shows. Data stay while the server cannot be reached. */
-  result: Result | undefined;
+  result: PageResult | undefined;
   /** No watch of the present request has answered yet. `result` is then that of the request before. */
   isPending = false;
   /** Whether the first answer of the latest watch is no older than the server's. */
@@ -48,6 +48,8 @@ export class Page<Sent extends Request> {
   readonly #changed: () => void;
   /** Stop the watches, the oldest first. */
   readonly #stops: (() => void)[] = [];
+  /** The last data that had all non-null values. */
+  #complete: Result['data'];
 
   constructor(client: Source, request: Sent, changed: () => void) {
     this.#client = client;
@@ -67,7 +69,8 @@ export class Page<Sent extends Request> {
   refresh(isFresh: boolean): void {
     const { document, variables } = this.resized ?? this.request;
     const { options, source = this.#client } = this.request;
-    const take = (result: Result) => {
+    const take = (given: Result) => {
+      const result = this.#withSeen(given);
       const isLatest = this.#stops.at(-1) === stop;
       const isSame = this.answer === undefined && this.result && jsonOf(result) === jsonOf(this.result);
       const keepsData = !this.isPending && this.result?.data && isUnreachable(result);
@@ -87,8 +90,18 @@ export class Page<Sent extends Request> {
 
   stop(): void {
     this.#stopWatches();
-    this.key = this.result = this.answer = undefined;
+    this.key = this.result = this.answer = this.#complete = undefined;
     this.isPending = false;
+  }
+
+  #withSeen(result: Result): PageResult {
+    if (!lacksNonNull(result)) {
+      this.#complete = result.data ?? this.#complete;
+      return result;
+    }
+    // A stale result has stored values of the server, so the user has seen this query, if only before a restart.
+    const seen = this.#complete ?? (result.extensions.stale ? {} : undefined);
+    return seen ? { ...result, seen } : result;
   }
 
   #stopWatches(count = this.#stops.length): void {

@@ -8,13 +8,14 @@
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { Result } from '../client/api/types.ts';
 import type { Continuation } from './continuation.ts';
+import { rearranged } from './holes.ts';
 import { keyOf, type Page, type Request } from './page.ts';
-import { isNotSynced } from './results.ts';
+import { isNotSynced, type PageResult } from './results.ts';
 import { identityOf } from './sizes.ts';
 
 export interface ShownPage<Sent extends Request> {
   readonly request: Sent;
-  readonly result: Result;
+  readonly result: PageResult;
 }
 
 export const shownOf = <Sent extends Request>({ request, result }: Page<Sent>): ShownPage<Sent>[] =>
@@ -120,7 +121,9 @@ export class PagedList<Sent extends Request> {
     if (rows.length === 0 || (place >= this.#loaded && hasMovedUp)) return undefined;
     const data = this.#continuation.withRows(former.result.data, rows);
     // Like a result of the server, these rows lack the writes that follow.
-    return [...answered, { request: failed.request, result: { data, extensions: { source: 'server', stale: true } } }];
+    const sources = this.#shown.map(({ result }) => result);
+    const result = rearranged({ extensions: { source: 'server', stale: true } }, data, sources);
+    return [...answered, { request: failed.request, result }];
   }
 
   /** Offline, a result has no data, or a null in the place of the list. */
@@ -165,7 +168,7 @@ export class PagedList<Sent extends Request> {
     const end = this.#direction > 0 ? rows.findLastIndex(isKept) + 1 : rows.length;
     if (end - start === rows.length) return page;
     const data = this.#continuation.cut(page.result.data, start, end, former?.result.data);
-    return { ...page, result: { ...page.result, data } };
+    return { ...page, result: rearranged(page.result, data) };
   }
 
   #knownRows(): ReadonlySet<unknown> {

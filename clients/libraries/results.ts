@@ -3,6 +3,12 @@ import type { GraphQLFormattedError } from 'graphql';
 import type { Result } from '../client/api/types.ts';
 import { valueAt } from './data.ts';
 
+/** A result of a watched page. */
+export interface PageResult extends Result {
+  /** Set if the result lacks a non-null value, and the user has seen the page before: its last complete data. */
+  readonly seen?: Result['data'];
+}
+
 export const isNotSynced = ({ extensions }: GraphQLFormattedError): boolean => extensions?.code === 'NOT_SYNCED';
 
 /** Whether the data are the device's, and so include the unsent writes. */
@@ -19,3 +25,10 @@ export const isUnreachable = ({ data, errors, extensions }: Result): boolean =>
 /** Whether the error stands for one field whose value the device lacks. */
 export const isHole = (error: GraphQLFormattedError, { data }: Result): boolean =>
   isNotSynced(error) && error.path !== undefined && valueAt(data, error.path) === null;
+
+export const isNonNullHole = (error: GraphQLFormattedError, result: Result): boolean =>
+  error.extensions?.nonNull === true && isHole(error, result);
+
+/** Whether the data have null in a non-null field, because the device lacks its value. */
+export const lacksNonNull = (result: Result | undefined): boolean =>
+  result?.errors?.some((error) => isNonNullHole(error, result)) === true;

@@ -15,7 +15,7 @@ import type {
 import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { typesWithoutIdentity } from '../libraries/context.ts';
-import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
+import { asSuccess, typeSafe, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
 import { isLocal, isUnreachable } from '../libraries/results.ts';
@@ -176,11 +176,9 @@ class LiveEnvironment extends relay.Environment {
     queueMicrotask(() => {
       if (sink.closed) return;
       const options = { ...request.options, fresh };
-      cancel = this.#queries.query({ ...request, options }, (result) => {
-        // An error would replace the stored data that a hook shows. Relay skips a response with only extensions.
-        const keepsStore = isRendered && isUnreachable(result);
-        this.#complete(request, keepsStore ? { data: null, extensions: result.extensions } : result, sink);
-      });
+      cancel = this.#queries.query({ ...request, options }, (result) =>
+        this.#complete(request, result, sink, isRendered),
+      );
     });
     return () => {
       this.#onLookupByRequest.delete(identifier);
@@ -194,10 +192,14 @@ class LiveEnvironment extends relay.Environment {
     else this.#queries.whenShown(query, () => this.#complete(request, query.shown[0]?.result, sink));
   }
 
-  #complete(request: Request, result: Result | undefined, sink: Sink): void {
-    if (result !== undefined && !sink.closed) {
+  /** @param isRendered whether a hook shows the store's data for the query */
+  #complete(request: Request, answer: Result | undefined, sink: Sink, isRendered = false): void {
+    if (answer !== undefined && !sink.closed) {
       const live = this.#queries.get(keyOf(request));
-      sink.next(responseOf(live ? this.#writer.filled(live.request, result) : result));
+      const result = typeSafe(live ? this.#writer.filled(live.request, answer) : answer);
+      // An error would replace the stored data that a hook shows. Relay skips a response with only extensions.
+      const keepsStore = isRendered && isUnreachable(result);
+      sink.next(responseOf(keepsStore ? { data: null, extensions: result.extensions } : result));
       // The result may be older than the store, and has replaced the later pages of its list.
       if (result.data && (!isLocal(result) || live?.shown.length !== 1))
         this.#writer.rewrite((query) => query === live);

@@ -3,10 +3,10 @@ import type { Environment, EnvironmentConfig } from 'relay-runtime';
 import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { isContainer, partsOf } from '../libraries/data.ts';
-import { withKnownValues } from '../libraries/holes.ts';
+import { typeSafe, withKnownValues } from '../libraries/holes.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
 import type { LiveQuery } from '../libraries/live-query.ts';
-import { isLocal } from '../libraries/results.ts';
+import { isLocal, type PageResult } from '../libraries/results.ts';
 import { syntaxOfRequest } from '../libraries/syntax.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
 import { fullConnectionsOf } from './connections.ts';
@@ -79,7 +79,7 @@ export class StoreWriter {
   }
 
   /** The result, with the store's values for the fields that the device lacks. */
-  filled(request: Operation, result: Result): Result {
+  filled(request: Operation, result: PageResult): PageResult {
     if (result.errors === undefined) return result;
     const operation = operationOf(request);
     const idOf = (value: unknown, type: unknown) =>
@@ -130,10 +130,12 @@ export class StoreWriter {
   }
 
   #payloadsOf(queries: readonly Query[]) {
-    const pages = queries.flatMap(({ shown }) => shown).filter(({ result }) => result.data);
-    return pages.map(({ request, result }) => ({
-      operation: operationOf(request),
-      result: this.filled(request, result),
-    }));
+    return queries
+      .flatMap(({ shown }) => shown)
+      .map(({ request, result }) => ({
+        operation: operationOf(request),
+        result: typeSafe(this.filled(request, result)),
+      }))
+      .filter(({ result }) => result.data);
   }
 }

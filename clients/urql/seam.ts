@@ -6,6 +6,7 @@ import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { Result } from '../client/api/types.ts';
 import { type Continuation, continuationOf } from '../libraries/continuation.ts';
 import { idOf, jsonOf, partsOf, valueAt, withValueAt } from '../libraries/data.ts';
+import { rearranged } from '../libraries/holes.ts';
 import { keyOf, type Page, type Request } from '../libraries/page.ts';
 import { loadedOf } from '../libraries/paged-list.ts';
 import { syntaxOfRequest } from '../libraries/syntax.ts';
@@ -116,7 +117,8 @@ export class Seam {
     const areBeyond = ordered.flatMap((page) => this.#idsOf(page)).map((id) => beyond.has(id));
     const start = isBackward ? areBeyond.lastIndexOf(true) + 1 : 0;
     const end = !isBackward && areBeyond.includes(true) ? areBeyond.indexOf(true) : areBeyond.length;
-    return { ...result, data: continuation.cut(data, start, end, this.#link.data) };
+    const sources = pages.flatMap((page) => (page.result?.data ? page.result : []));
+    return rearranged(result, continuation.cut(data, start, end, this.#link.data), sources);
   }
 
   #idsOf({ result }: Page<Request>): unknown[] {

@@ -185,13 +185,19 @@ export class QueryExecution extends Execution {
       this.#marks.partial = true;
       return partial;
     }
-    this.#leaveUnfilled(reason);
+    this.#leaveUnfilled(reason, field.isNonNull);
     return undefined;
   }
 
-  #leaveUnfilled(reason: NotSyncedError): void {
+  /**
+   * The error says whether the field is non-null, because the adapters of the libraries have no schema.
+   * @param isNonNull by default true, as the type of a field within a server's value is unknown
+   */
+  #leaveUnfilled(reason: NotSyncedError, isNonNull = true): void {
     this.#unfilled.push(keyOfAddress(this.#address()));
-    this.errors.push({ ...plainError(reason), path: [...this.path] });
+    const error = plainError(reason);
+    const extensions = { ...error.extensions, ...(isNonNull && { nonNull: true }) };
+    this.errors.push({ ...error, path: [...this.path], extensions });
   }
 
   /** A stored value has only the id of a document, which is of no use without the row. */

@@ -41,9 +41,12 @@ const collections = defineCollections(
     ),
   },
   {
-    // Only the server can run these two.
+    // Only the server can run these.
     extend(builder, { transaction }) {
-      builder.objectField('Message', 'loud', (t) => t.string({ resolve: ({ votes }) => `${votes ?? 0}!` }));
+      builder.objectField('Message', 'quote', (t) => t.string({ resolve: ({ rank }) => `q${rank}` }));
+      builder.objectField('Message', 'loud', (t) =>
+        t.string({ nullable: true, resolve: ({ votes }) => `${votes ?? 0}!` }),
+      );
       builder.mutationField('cheer', (t) =>
         t.field({
           type: 'Message',

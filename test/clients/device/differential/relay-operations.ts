@@ -11,6 +11,8 @@ const operations = {
   AppListQuery: `query AppListQuery {
     messages(${order}, first: 50) @connection(key: "List_messages", filters: []) { ${edges} } }`,
   AppLoudQuery: `query AppLoudQuery { messages(${order}) { edges { node { rank votes loud } } } }`,
+  AppQuotedQuery: `query AppQuotedQuery {
+    messages(${order}, where: { rank: { gt: -3 } }) { edges { node { rank votes quote } } } }`,
   AppOneQuery: 'query AppOneQuery($id: ID!) { message(id: $id) { rank votes loud } }',
   AppForwardQuery: 'query AppForwardQuery { ...App_forward }',
   App_forward: `fragment App_forward on Query @refetchable(queryName: "AppNextQuery") ${paging} {

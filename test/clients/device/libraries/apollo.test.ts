@@ -395,6 +395,34 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     });
   });
 
+  describe.each(['cache-first', 'cache-and-network', 'network-only', 'no-cache'] as const)(
+    'a %s query',
+    (fetchPolicy) => {
+      it.each([
+        { next: 'bob', refetches: true },
+        { next: 'bob', refetches: false },
+        { next: 'nobody', refetches: true },
+      ])('V25: is loading until the result for $next, refetched: $refetches', async ({ next, refetches }) => {
+        const { apollo, client, user, world } = await open();
+        const observable = apollo.watchQuery({ query: top, fetchPolicy });
+        const states: string[] = [];
+        const stateOf = ({ data, loading }: { readonly data?: unknown; readonly loading: boolean }) => {
+          if (valueAt(data, nodes)) return `[${textOf(data)}]`;
+          return loading ? 'loading' : 'nothing';
+        };
+        observable.subscribe((result) => states.push(stateOf(result), stateOf(observable.getCurrentResult())));
+        await world.settled();
+
+        user.token = next === 'nobody' ? '' : await tokenOf({ sub: next });
+        void (refetches ? observable.refetch() : client.connection.user());
+        await world.settled();
+
+        const changes = states.filter((state, at) => state !== states[at - 1]);
+        expect(changes.slice(changes.indexOf('[10 9]'))).toEqual(['[10 9]', 'loading', '[]']);
+      });
+    },
+  );
+
   it('W60: shows the optimistic response of a mutation that only the server can run', async () => {
     const { apollo, mount, world } = await open();
     const { frames } = await mount();
