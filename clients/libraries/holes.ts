@@ -104,6 +104,19 @@ export function withoutRowErrors(result: Result): Result {
   return areInRows && !lacksNonNull(result) ? rest : result;
 }
 
+/**
+ * Names the missing values of a queued mutation as holes, so that they are filled like those of a query. Otherwise
+ * their nulls would replace values in the cache. `asSuccess` takes the remaining errors off again.
+ */
+export function withMissingAsHoles(result: Result): Result {
+  const asHole = (error: GraphQLFormattedError) => ({
+    ...error,
+    extensions: { ...error.extensions, code: 'NOT_SYNCED' },
+  });
+  const errors = result.extensions.missing?.map(asHole);
+  return errors ? { ...result, errors } : result;
+}
+
 /** A queued mutation has succeeded, even if its result lacks values of the server. */
 export function asSuccess(result: Result): Result {
   const { errors, ...rest } = result;

@@ -7,6 +7,7 @@
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
+import { withMissingAsHoles } from './holes.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';
 import { isLocal, isNotSynced, isSuperseded, lacksNonNull, type PageResult } from './results.ts';
@@ -143,7 +144,7 @@ export class LiveQueries<Sent extends Request> {
 
   mutate(request: Request, deliver: Deliver): void {
     this.#execute({ ...request, source: this.#inOrder(request) }, (result, isSameUser) => {
-      deliver(result);
+      deliver(withMissingAsHoles(result));
       // The caller is owed the result, but the cache must not keep it.
       if (!isSameUser) this.#forget();
     });

@@ -7,11 +7,14 @@
  * read then waits for that transaction.
  */
 
+import { ignore } from '../../common/ignore.ts';
 import type { Measurement } from '../connection/moments.ts';
 import { newKey } from '../connection/random.ts';
+import { Retry } from '../connection/retry.ts';
 import { WritableStore } from '../connection/store.ts';
 import { type DeviceStorage, type Entries, type StorageError, storageErrorOf } from '../storage/storage.ts';
 import type { OutboxWrite } from './outbox-write.ts';
+import { setWithdrawn, withdrawnAmong } from './withdrawn-writes.ts';
 
 /** By key; undefined for a write that is gone. */
 export type WriteChanges = ReadonlyMap<string, OutboxWrite | undefined>;
@@ -83,7 +86,7 @@ export class WriteStore {
   #isLoadDue = false;
   /** A transaction would create a cleared database again, which only a new write may do. */
   #isCleared = false;
-  #retry: ReturnType<typeof setTimeout> | undefined;
+  readonly #retry = new Retry(() => this.#recover(), { firstMilliseconds: retryMilliseconds });
 
   /** @param lack why the storage is only a stand-in */
   constructor(storage: DeviceStorage, tellTabs: (keys: readonly string[]) => void, lack?: StorageError) {
@@ -132,7 +135,7 @@ export class WriteStore {
     if (kept === this.measured || this.#isCleared) return;
     this.measured = kept;
     // Without the entry, that page takes the offset at the sending.
-    this.#storage.update([], () => new Map([[clockKey, kept]])).catch(() => undefined);
+    this.#storage.update([], () => new Map([[clockKey, kept]])).catch(ignore);
   }
 
   /** Reads what another tab has changed. */
@@ -185,7 +188,7 @@ export class WriteStore {
       if (answer) entries.set(answerKey, answer);
       return companion && changes.size > 0 ? new Map([...entries, ...companion.change(found)]) : entries;
     };
-    const stored = await this.#transact(keys, entriesFor, companion?.names).catch(() => undefined);
+    const stored = await this.#transact(keys, entriesFor, companion?.names).catch(ignore);
     if (stored !== undefined) {
       this.#markSaved([...changes.keys()], number);
       this.#take([...keys, ...changes.keys()], stored);
@@ -239,6 +242,28 @@ export class WriteStore {
     return true;
   }
 
+  /**
+   * Stores a new write, or changes nothing.
+   * @param replacedKey names a write that the same transaction deletes
+   * @param withdrawn takes the change back while the storage hangs. The transaction may still commit, so a second one
+   *   is queued behind it, and the copy ignores what it reads between the two.
+   * @throws {StorageError}
+   */
+  async add(write: OutboxWrite, replacedKey: string | undefined, withdrawn: AbortSignal): Promise<void> {
+    const changes = new Map<string, OutboxWrite | undefined>([[write.key, write]]);
+    if (replacedKey !== undefined) changes.set(replacedKey, undefined);
+    const takeBack = () => {
+      // A transaction that has not begun then writes nothing, and one that has begun leaves the copy alone.
+      changes.clear();
+      const replaced = this.#writes.get(replacedKey ?? '');
+      setWithdrawn(write.key, { expiresAt: Date.now() + keptMilliseconds, isRetry: replaced !== undefined });
+      this.#onceSaved.push(() => setWithdrawn(write.key, undefined));
+      this.put(replaced ? [replaced] : [], [write.key]);
+    };
+    withdrawn.addEventListener('abort', takeBack);
+    await this.commit(changes).finally(() => withdrawn.removeEventListener('abort', takeBack));
+  }
+
   /** A receipt tells other tabs why a write is gone. @throws {StorageError} */
   async removeWithReceipts(keys: readonly string[], nameOf: (key: string) => string): Promise<void> {
     const receipts = new Map(keys.map((key) => [receiptPrefix + nameOf(key), Date.now()]));
@@ -265,7 +290,7 @@ export class WriteStore {
       const entries = entriesOf(new Map(added.map((write) => [write.key, write])));
       return new Map([...entries, ...receipts.map((name) => [name, Date.now()] as const)]);
     };
-    const stored = await this.#transact(keys, add, receipts).catch(() => undefined);
+    const stored = await this.#transact(keys, add, receipts).catch(ignore);
     if (stored === undefined) {
       if (mustStore) return;
       this.#onceSaved.push(release);
@@ -339,21 +364,27 @@ export class WriteStore {
 
   #failed(error: unknown): undefined {
     this.error.set(this.error.get() ?? storageErrorOf(error));
-    this.#retry ??= setTimeout(async () => {
-      this.#retry = undefined;
-      if (this.#isLoadDue) await this.load();
-      await this.saved();
-      this.#markSaved([], 0);
-    }, retryMilliseconds);
-    // Node may end meanwhile.
-    this.#retry.unref?.();
+    this.#retry.schedule();
+  }
+
+  async #recover(): Promise<void> {
+    if (this.#isLoadDue) await this.load();
+    await this.saved();
+    this.#markSaved([], 0);
   }
 
   #take(keys: readonly string[], found: Entries): void {
     const answer = found.get(answerKey) as LastAnswer | undefined;
     if (answer !== undefined && answer.at > (this.answer?.at ?? 0)) this.answer = answer;
     this.client = String(found.get(clientKey) ?? this.client);
-    this.#show(new Map(keys.filter((key) => !this.#unsaved.has(key)).map((key) => [key, writeIn(found, key)])));
+    const changes = new Map(keys.filter((key) => !this.#unsaved.has(key)).map((key) => [key, writeIn(found, key)]));
+    const added = [...changes].flatMap(([key, write]) => (write?.needsSource && !this.#writes.has(key) ? [write] : []));
+    for (const [key, write] of withdrawnAmong(added)) {
+      changes.set(key, write);
+      this.#markUnsaved(key);
+      this.#onceSaved.push(() => setWithdrawn(key, undefined));
+    }
+    this.#show(changes);
   }
 
   #show(changes: WriteChanges, isCleared = false): void {

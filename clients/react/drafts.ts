@@ -27,17 +27,12 @@ interface Edit {
   readonly error: Error | undefined;
 }
 
-const isPending = (extensions: unknown): boolean =>
-  typeof extensions === 'object' && extensions !== null && 'pending' in extensions && extensions.pending === true;
-
 /** Libraries report a failure in three ways: they throw, or their result has `error` or `errors`. */
 async function failureOf({ save, basedOn }: Edit): Promise<Error | undefined> {
   try {
     const result = await save({ basedOn, waitFor: 'device' });
     if (typeof result !== 'object' || result === null) return undefined;
     if ('error' in result && result.error) return asError(result.error);
-    // A queued mutation has errors for the values that only the server knows.
-    if ('extensions' in result && isPending(result.extensions)) return undefined;
     const errors = 'errors' in result && Array.isArray(result.errors) ? result.errors : [];
     return errors.length > 0 ? new RequestError(errors) : undefined;
   } catch (error) {

@@ -4,7 +4,7 @@ import * as core from '@urql/core';
 import { filter, makeSubject, merge, pipe, tap } from 'wonka';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { headerCheck } from '../libraries/headers.ts';
-import { asSuccess } from '../libraries/holes.ts';
+import { asSuccess, withMissingAsHoles } from '../libraries/holes.ts';
 import { sourceFor } from '../libraries/uploads.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { onCacheHit } from './caches.ts';
@@ -39,7 +39,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
       const source = sourceFor(client, variables);
       const result = await source.execute(document, variables, { ...options, headers });
       checkHeaders(headers, source === client && result.extensions.id === undefined);
-      results.next(resultOf(operation, asSuccess(queries.filled(result))));
+      results.next(resultOf(operation, asSuccess(queries.filled(withMissingAsHoles(result)))));
       correct(result);
     }
 

@@ -208,7 +208,7 @@ describe('V82: a mutation that needs the server', () => {
       expect(shown(await one.execute(touch))).toEqual({ data: { touch: { text: 'hi', loud: 'hi!' } } });
   });
 
-  it('is queued and shown offline, with an error at the field', async () => {
+  it('is queued and shown offline, and names the missing field without an error', async () => {
     await using world = await World.open();
     const { client, phone, ask } = await openChat(world);
     const texts = '{ messages(orderBy: { rank: ASC }) { nodes { text } } }';
@@ -222,10 +222,13 @@ describe('V82: a mutation that needs the server', () => {
 
     expect(generated).toMatchObject({
       data: { updateMessage: { message: { text: 'ho', loud: null } } },
-      errors: [{ path: ['updateMessage', 'message', 'loud'], extensions: { code: 'NOT_SYNCED' } }],
-      extensions: { pending: true },
+      extensions: {
+        pending: true,
+        missing: [{ path: ['updateMessage', 'message', 'loud'], extensions: { code: 'NOT_SYNCED' } }],
+      },
     });
-    expect(custom.errors).toMatchObject([{ path: ['addMessage', 'edge', 'node', 'loud'] }]);
+    expect(custom.extensions.missing).toMatchObject([{ path: ['addMessage', 'edge', 'node', 'loud'] }]);
+    expect([generated.errors, custom.errors]).toEqual([undefined, undefined]);
     expect((await client.execute(texts)).data).toEqual(expected);
     phone.goOnline();
     await client.synced();

@@ -26,8 +26,10 @@ export interface Result<Data = Fields> {
     readonly source: 'device' | 'server';
     /** Of a queued mutation, as in `status.unsent` and `status.refused`. */
     readonly id?: string;
-    /** With `waitFor: 'server'`: the server's result did not come, so this is the device's. */
+    /** The mutation is queued. The caller or a selected field needed the server's result, which did not come. */
     readonly pending?: boolean;
+    /** Of a pending mutation: the fields that are null because only the server has their values, and why. */
+    readonly missing?: readonly GraphQLFormattedError[];
     /** The result has a value from the server that may be outdated. */
     readonly stale?: boolean;
     /** The result may lack rows. */

@@ -1,13 +1,17 @@
 /**
- * W55. Takes operations out of the outbox at the app's wish. Any tab marks them, and the tab that sends does the rest.
+ * Removes the operations that the app has cancelled (W55). Any tab marks them, and the leader does the rest.
+ * An operation that was sent may still arrive. So the leader first sends a _fence_: an empty mutation under the same
+ * idempotency key. The server commits only one of the two.
  *
  *   queued ─────────────────────────────────▶ refused as CANCELLED ──▶ (deleted, with a receipt)
- *   sent ──▶ isCancelling ──its fence counts──▶ ┘
- *                 └─────────its key is taken──▶ accepted
+ *   sent ──▶ isCancelling ──fence committed───▶ ┘
+ *                 └─────────key already used──▶ accepted
  *
- * As a refusal, a cancellation takes back the operation's effects, releases its files and hands back its dependents.
+ * A cancellation is stored as a refusal, which undoes the effects, releases the files and refuses the dependents.
  */
 import { fenceDocument } from '../../../common/fence-document.ts';
+import { ignore } from '../../../common/ignore.ts';
+import { Lock } from '../../connection/lock.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import { afterFence, isCancelled } from '../../outbox/transitions.ts';
@@ -16,19 +20,20 @@ import type { OperationQueue } from './operation-queue.ts';
 
 export const receiptOfCancelled = (key: string): string => `cancelled ${key}`;
 
+const needsFence = (write: OutboxWrite | undefined): write is OutboxWrite =>
+  write?.isCancelling === true && !isJudged(write);
+
 export class Cancellations {
   readonly #queue: OperationQueue;
   readonly #signal: AbortSignal;
-  /** The keys of the operations whose fence is due or on its way. */
-  readonly #fencing = new Set<string>();
-  #fences = Promise.resolve();
+  readonly #fences = new Lock();
 
   constructor(queue: OperationQueue, signal: AbortSignal) {
     this.#queue = queue;
     this.#signal = signal;
   }
 
-  /** A tab that takes the lead reads all operations again, and so goes on where another has ended. */
+  /** A new leader reads all operations again, and so finishes the cancellations of the former one. */
   follow(): void {
     this.#queue.store.subscribe((changes) => this.#queue.isReady() && this.#notice(changes));
   }
@@ -37,17 +42,15 @@ export class Cancellations {
     const cancelled: string[] = [];
     for (const [key, write] of changes) {
       if (write && isCancelled(write)) cancelled.push(key);
-      if (!write?.isCancelling || isJudged(write) || this.#fencing.has(key)) continue;
-      this.#fencing.add(key);
-      this.#fences = this.#fences.then(() => this.#fence(key)).finally(() => this.#fencing.delete(key));
+      if (needsFence(write)) void this.#fences.run(() => this.#fence(key));
     }
-    // What a failing storage leaves, the next start deletes.
-    if (cancelled.length > 0) this.#delete(cancelled).catch(() => undefined);
+    // If the storage fails, the next start deletes them.
+    if (cancelled.length > 0) this.#delete(cancelled).catch(ignore);
   }
 
   async #delete(keys: readonly string[]): Promise<void> {
     const { store } = this.#queue;
-    // V24. The refusals of the dependents are stored first.
+    // The refusals of the dependents are stored first, because nothing else would tell a later page of them (V24).
     await store.saved();
     if (!this.#signal.aborted && store.error.get() === undefined)
       await store.removeWithReceipts(keys, receiptOfCancelled);
@@ -56,7 +59,8 @@ export class Cancellations {
   async #fence(key: string): Promise<void> {
     const { outbox, store, user } = this.#queue;
     const write = store.writes.get(key);
-    if (write === undefined || isJudged(write)) return;
+    // Each change of the record asks for a fence, and an earlier one may have settled it.
+    if (!needsFence(write)) return;
     const options = {
       user,
       signal: this.#signal,

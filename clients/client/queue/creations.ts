@@ -1,6 +1,6 @@
 /**
- * V24. An operation that writes or refers to a document which a queued one creates under a chosen id is handed back
- *      with that creation. The id may turn out to be that of somebody else's document.
+ * Tracks which operations depend on a queued creation with an id that the app chose. If the creation is refused, its
+ * dependents are refused too: the id may belong to somebody else's document, which they would then change (V24).
  */
 import { finalErrors, RequestError } from '../../connection/request-error.ts';
 import { isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
@@ -20,6 +20,7 @@ export class Creations {
   readonly #store: WriteStore;
   /** By document: the key of the waiting operation that creates it. */
   readonly #creators = new Map<string, string>();
+  /** The inverse of `#creators`. */
   readonly #created = new Map<string, readonly string[]>();
   /** The keys of refused creations. The app may dismiss one before an operation that builds on it is stored. */
   readonly #refused = new Set<string>();
@@ -39,33 +40,34 @@ export class Creations {
     return { ...(creates && { creates }), ...(built.length > 0 && { buildsOn: Object.fromEntries(built) }) };
   }
 
-  /** @returns whether `takeBaseless` may have any */
+  /** @returns whether `takeDependents` may find any */
   notice(changes: WriteChanges): boolean {
     const writes: ReadonlyMap<string, Write | undefined> = changes;
     for (const [key, write] of writes) {
-      // If a creation may have counted, so may the operations after it.
+      // If the creation may have been committed after all, its dependents stay valid.
       const isRefused = write?.creates !== undefined && isRefusedForCertain(write);
       this.#note(key, write && !isJudged(write) ? write.creates : undefined);
       if (isRefused) this.#refused.add(key);
-      this.#isDue ||= isRefused || (write !== undefined && this.#baseOf(write) !== undefined);
+      this.#isDue ||= isRefused || (write !== undefined && this.#missingDocumentOf(write) !== undefined);
     }
     return this.#isDue;
   }
 
-  /** The operations that build on a refused creation, with their errors. Only the tab that sends may ask. */
-  takeBaseless(): readonly (readonly [OutboxWrite, RequestError])[] {
+  /** The operations that build on a refused creation, with their errors. Only the leader may call it. */
+  takeDependents(): readonly (readonly [OutboxWrite, RequestError])[] {
     if (!this.#isDue) return [];
     this.#isDue = false;
     return [...this.#store.writes.values()].flatMap((write) => {
-      const document = this.#baseOf(write);
+      const document = this.#missingDocumentOf(write);
       if (document === undefined) return [];
-      const problem = `this mutation needs the document (${document}) of a refused or cancelled creation: make that first, or name another`;
+      const need = `this mutation needs the document (${document}) of a refused or cancelled creation`;
+      const problem = `${need}: make that first, or name another`;
       return [[write, new RequestError(finalErrors('PRECONDITION_FAILED', problem))] as const];
     });
   }
 
   /** The document of a refused creation that a waiting operation names. */
-  #baseOf(write: Write): string | undefined {
+  #missingDocumentOf(write: Write): string | undefined {
     if (write.buildsOn === undefined || isJudged(write)) return undefined;
     return Object.entries(write.buildsOn).find(([key]) => this.#refused.has(key))?.[1];
   }

@@ -1,4 +1,4 @@
-/** X45. A refused write to an erased document stays listed, without its values. */
+/** A refused write to an erased document stays listed, but the device must not keep the erased values (X45). */
 
 import { getOperationAST, Kind, valueFromASTUntyped } from 'graphql';
 import { isErasedIn } from '../../connection/refused-writes.ts';
@@ -6,7 +6,7 @@ import { type OutboxWrite, operationRequest } from '../../outbox/outbox-write.ts
 import { documentOf } from '../api/requests.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
 
-/** @returns undefined if the operation may have other work of the user */
+/** @returns undefined if the operation may also hold input for other documents, which the user must not lose */
 export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
   const { query, operationName, variables, extensions } = operationIn(write);
   const operation = getOperationAST(documentOf(query), operationName);

@@ -1,12 +1,12 @@
-/** X48. The documents whose erasure may be why a write was refused. */
+/** Finds the documents whose erasure may have caused a refusal, so that the device can drop their files (X48). */
 import type { DocumentName } from '../../../replica/crdt/delta.ts';
 import { erasureIn } from '../../connection/refused-writes.ts';
 import type { OperationWrite } from './operation-queue.ts';
 
-/** Each takes a request. A footprint has the nearest references first. */
+/** Checking a document takes a request. A footprint lists the nearest references first, so those are checked. */
 const mostSuspects = 10;
 
-/** A rule that follows a reference names none. */
+/** The error of an access rule names no document, so each one that the rule may have read is a suspect. */
 export function suspectsOf({ errors, footprint }: OperationWrite): readonly DocumentName[] {
   const { code, erased, collection, id } = erasureIn(errors) ?? errors?.[0]?.extensions ?? {};
   if (erased && typeof collection === 'string' && typeof id === 'string') return [{ collection, id }];

@@ -1,6 +1,7 @@
 /**
- * V3. Learns which operations the rows include. The server tells of those that arrive while the sync is open, and looks
- * up the earlier ones. An operation that is made and sent while the sync opens would be neither, so it waits.
+ * Learns which operations the synced rows include, so that the device stops replaying them (V3). The server reports
+ * those that arrive while the sync is open, and looks up the earlier ones when it opens. It would miss an operation
+ * that is made and sent during the opening, so the outbox is held back for that time.
  */
 
 import { syncLimits } from '../../../common/limits/devices.ts';
@@ -32,11 +33,11 @@ export class Inclusions {
   #salt: string | null = null;
   #digests = new WeakMap<OutboxWrite, string>();
   #asked: ReadonlySet<string> = new Set();
-  /** In their order. The server waits for them before its first version. */
+  /** The accepted operations, in their order. The server waits for them before it sends its first version. */
   #awaited: readonly AnsweredWrite[] = [];
-  /** The tokens whose history the site has lost. Undefined at a released server. */
+  /** The tokens whose history the site has lost. Undefined if the server is too old to tell. */
   #unreachable: SyncEvent['unreachable'];
-  /** V9. From giving up a version until the next whole version, which may take several requests. */
+  /** True from giving up the stored version until the next whole one, which may take several requests (V9). */
   #startsOver = false;
   #hold = holdMilliseconds;
   #release = () => {};
@@ -76,7 +77,7 @@ export class Inclusions {
     return isComplete;
   }
 
-  /** Later operations stop waiting for a write that no replica has. */
+  /** Resets the outbox's token, so that later operations do not wait for a write that no replica has. */
   startedOver(version: string): void {
     this.#startsOver = true;
     this.#queue.outbox.accepted({ source: this.#queue.name }, version);
@@ -99,7 +100,7 @@ export class Inclusions {
     return [...this.#takeUnnamed(version, shownKeys, keysOf(forgotten)), ...shownKeys];
   }
 
-  /** Beyond the limit of tokens, only its key can show that a version has an older operation. */
+  /** A request takes a limited number of tokens. For older operations, only the key can prove the inclusion. */
   #await(accepted: readonly OutboxWrite[]): object {
     const tokens = accepted.map(({ acceptedAt }) => acceptedAt ?? this.#queue.outbox.token);
     const answered = [...new Set(tokens)].filter((token) => token !== undefined).slice(-syncLimits.answeredTokens);
@@ -122,14 +123,14 @@ export class Inclusions {
     }
     this.#awaited = [];
     this.#startsOver = false;
-    // A released server waits only for the last operation. An earlier one stays accepted, so the sync opens again.
+    // An older server waits only for the last operation. An earlier one stays accepted, so the sync opens again.
     const mayBeLate = this.#unreachable === undefined && lacking.at(-1) !== last;
     if (lacking.length > 0 && !mayBeLate) this.#queue.handBackLost(lacking);
     return keysOf(present);
   }
 
   /**
-   * V39. Whether a version lacks an accepted operation whose key it does not name. A linked site has other keys, and
+   * Whether a version lacks an accepted operation whose key it does not name (V39). A linked site has other keys, and
    * a site that has forgotten a key still has the operation while it keeps the same log.
    */
   #lacks(version: string, token: string | undefined, isExpired: boolean): boolean {
@@ -144,7 +145,8 @@ export class Inclusions {
   }
 
   #named(digests: readonly string[] | null): readonly OutboxWrite[] {
-    const [wanted, found]: [Set<string>, OutboxWrite[]] = [new Set(digests), []];
+    const wanted = new Set(digests);
+    const found: OutboxWrite[] = [];
     for (const write of this.#queue.store.writes.values()) {
       if (wanted.size === 0) break;
       const digest = this.#digests.get(write) ?? digestOf(this.#salt, idempotencyKeyOf(write));

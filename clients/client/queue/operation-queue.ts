@@ -1,6 +1,6 @@
 /**
- * One user's mutations in the connection's outbox.
- * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait share a request.
+ * Sends one user's stored mutations through the connection's outbox. Each is one transaction, they reach the server in
+ * their order, and a backlog shares requests (V5). Only a mutation that waits for an upload can be overtaken (V23).
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { lineLimits } from '../../../common/limits/lines.ts';
@@ -16,7 +16,7 @@ import type { Outbox } from '../../outbox/outbox.ts';
 import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../../outbox/outbox-write.ts';
 import { claimed, judged, lostBySite, type Verdict } from '../../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../../outbox/write-source.ts';
-import type { LastAnswer, WriteStore } from '../../outbox/write-store.ts';
+import type { LastAnswer, WriteChanges, WriteStore } from '../../outbox/write-store.ts';
 import { documentOf, type RequestBody } from '../api/requests.ts';
 import { rootFieldsOf } from '../api/syntax.ts';
 import { whenOverdue } from '../link/overdue.ts';
@@ -28,10 +28,10 @@ export interface OperationBody extends RequestBody {
   };
 }
 
-/** The device's store has only the writes of `OperationQueue.writeOf`. */
+/** The cast is safe, because `OperationQueue.writeOf` makes all writes in the device's store. */
 export const operationIn = ({ request }: OutboxWrite) => request?.body as OperationBody;
 
-/** V23. What an operation has while files wait for their upload. */
+/** While files wait for their upload, these members decide which operations may overtake each other (V23). */
 export interface FileUse extends Pick<QueuedOperation, 'files'> {
   readonly footprint?: Footprint | undefined;
 }
@@ -42,17 +42,18 @@ export const fileIdsOf = (write: OperationWrite | undefined): readonly string[] 
 
 export interface Uploads {
   readonly isPaused?: boolean;
+  /** Whether the operation waits for an upload, and lets later ones pass. */
   isAside(write: OutboxWrite): boolean;
-  /** Lets the outbox's token include the uploads of these files. @returns false if one has to be made again */
+  /** Advances the outbox's token past the uploads of these files. @returns false if one has to be repeated */
   join(ids: readonly string[], signal: AbortSignal): Promise<boolean>;
   /** @returns whether a file for which the server has refused the operation is uploaded again */
   mend(write: OperationWrite, refusal: RequestError): Promise<boolean>;
 }
 
-/** A batch that takes so long has met a slower line, or none. */
+/** A batch without an answer after this time is given up, because the network has slowed down or failed. */
 const longestBatchMilliseconds = 5 * lineLimits.batchMilliseconds;
 
-/** After a failure. Otherwise each of many refusals would send the whole outbox again. */
+/** The length of the batch after a failure. Otherwise each of many refusals would send the whole outbox again. */
 const shortBatch = 8;
 
 type BatchAnswer = { readonly extensions?: { readonly causality?: { readonly token: string } } };
@@ -65,9 +66,17 @@ export interface OperationQueueOptions {
   readonly customMutations: ReadonlySet<string>;
   isLeader(): boolean;
   shownVersion(): string;
-  /** `answers` has a further one. */
+  /** Is called after the listener has got a response. */
   answered(): void;
 }
+
+/** Hears from the server before the stored record changes. That record never has the server's result. */
+export interface ResponseListener {
+  answered(key: string, response: unknown): void;
+  committed(key: string): void;
+}
+
+export const queueNameOf = (user: User): string => `operations of ${user}`;
 
 export class OperationQueue implements WriteSource {
   readonly name: string;
@@ -76,16 +85,15 @@ export class OperationQueue implements WriteSource {
   readonly store: WriteStore;
   readonly isReady: () => boolean;
   readonly after: () => string;
-  /** By key. It takes the server's answers only for the keys that it has. */
-  readonly answers = new Map<string, unknown>();
-  /** To be stored when an operation leaves the outbox. */
+  listener: ResponseListener | undefined;
+  /** The token of the last commit. It is stored when an operation leaves the outbox. */
   lastAnswer: LastAnswer | undefined;
   uploads: Uploads | undefined;
   readonly creations: Creations;
   readonly customMutations: ReadonlySet<string>;
   readonly #answered: () => void;
   readonly #status: Status;
-  /** The keys of the stored operations that are known to have arrived. */
+  /** The stored operations whose commit is known. A second report of one must not set the outbox's token back. */
   readonly #arrived = new Set<string>();
   /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
   #failedKey: string | undefined;
@@ -103,7 +111,7 @@ export class OperationQueue implements WriteSource {
     shownVersion,
     answered,
   }: OperationQueueOptions) {
-    this.name = `operations of ${user}`;
+    this.name = queueNameOf(user);
     this.outbox = outbox;
     this.store = store;
     this.isReady = isLeader;
@@ -115,16 +123,25 @@ export class OperationQueue implements WriteSource {
     this.creations = new Creations(store);
     store.subscribe((changes) => {
       for (const [key, write] of changes) if (write === undefined) this.#arrived.delete(key);
-      // At once, as the app may dismiss the creation and end.
-      if (this.creations.notice(changes) && isLeader()) this.#refuseBaseless();
+      this.#noticeCreations(changes);
     });
   }
 
-  /** V24. @returns whether there were any */
-  #refuseBaseless(): boolean {
-    const baseless = this.creations.takeBaseless();
-    this.store.put(baseless.flatMap(([write, error]) => judged(write, { kind: 'refused', error }) ?? []));
-    return baseless.length > 0;
+  /** Dependents are refused at once, because the app may dismiss the refused creation and then close. */
+  #noticeCreations(changes: WriteChanges): void {
+    if (this.creations.notice(changes) && this.isReady()) this.#refuseDependents();
+  }
+
+  /** Refuses the operations that need a document whose creation was refused (V24). @returns whether there were any */
+  #refuseDependents(): boolean {
+    const dependents = this.creations.takeDependents();
+    this.store.put(dependents.flatMap(([write, error]) => judged(write, { kind: 'refused', error }) ?? []));
+    return dependents.length > 0;
+  }
+
+  /** Ends an operation that never got into the store. Stored ones may need a document that it was to create. */
+  endUnstored(write: OutboxWrite, hasFailed: boolean): void {
+    this.#noticeCreations(new Map([[write.key, hasFailed ? { ...write, state: 'refused' } : undefined]]));
   }
 
   /** @param order see `Outbox.now` */
@@ -134,7 +151,7 @@ export class OperationQueue implements WriteSource {
       source: this.name,
       user: this.user,
       made: { first: order, last: order },
-      // As writes to one document, operations never pass each other.
+      // The outbox keeps the order of writes to one document, so all operations name the same made-up document.
       ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
       request: operationRequest(body, causality),
       ...use,
@@ -154,25 +171,25 @@ export class OperationQueue implements WriteSource {
   waiting(user: User | null, error: RequestError | undefined): void {
     if (user !== this.user) return;
     this.#status.set({ error });
-    if (error !== undefined) this.#keep(error);
+    if (error !== undefined) this.#storeError(error);
   }
 
-  /** W54. Stores the error with the operation whose turn it is, for other tabs and later pages. */
-  #keep({ errors }: RequestError): void {
+  /** Stores the error with the operation that is being sent, so that other tabs and later pages show it (W54). */
+  #storeError({ errors }: RequestError): void {
     const write = this.store.writes.get(this.#turnKey);
     if (write === undefined || write.lastErrors?.[0]?.message === errors[0]?.message) return;
     void this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, lastErrors: errors }))));
   }
 
   keepAnswer(key: string, answer: unknown): void {
-    if (!this.answers.has(key)) return;
-    this.answers.set(key, answer);
+    this.listener?.answered(key, answer);
     this.#answered();
   }
 
-  /** Later operations wait for this token, whichever replica gets them. */
+  /** Notes a commit. Later operations carry its token, so whichever replica gets them waits for this one. */
   arrived(write: OutboxWrite, token: string | undefined, answer?: unknown): void {
     if (answer !== undefined) this.keepAnswer(write.key, answer);
+    this.listener?.committed(write.key);
     if (write.state === 'accepted' || this.#arrived.has(write.key) || !this.store.writes.has(write.key)) return;
     this.#arrived.add(write.key);
     this.lastAnswer = this.outbox.accepted(write, token);
@@ -182,7 +199,7 @@ export class OperationQueue implements WriteSource {
     this.store.put([judged(write, { kind: 'refused', error }) ?? write]);
   }
 
-  /** V39. Release 0697735b stored only the token of the last answer, which the next answer replaces. */
+  /** Release 0.2.0 stored one token for all accepted operations. Each gets a copy before it is replaced (V39). */
   adoptStoredToken(): void {
     const { store } = this;
     const token = store.answer?.token;
@@ -190,7 +207,7 @@ export class OperationQueue implements WriteSource {
     void store.update(keysOf(bare), (writes) => byKey(writes.map((write) => ({ ...write, acceptedAt: token }))));
   }
 
-  /** V39. */
+  /** Lists accepted operations as refused, because the site has lost them, as in a restore (V39). */
   handBackLost(lost: readonly OutboxWrite[]): void {
     void this.store.update(keysOf(lost), (writes) => byKey(writes.map(lostBySite)));
   }
@@ -203,10 +220,10 @@ export class OperationQueue implements WriteSource {
   async #send(turn: Turn): Promise<Verdict | undefined> {
     const { write, signal } = turn;
     this.#turnKey = write.key;
-    // The tab that has seen the refusal may have ended.
-    if (this.#refuseBaseless()) return undefined;
+    // The tab that saw a creation refused may have closed before it refused the dependents.
+    if (this.#refuseDependents()) return undefined;
     if (write.key !== this.#failedKey) {
-      // More operations gather while the server is away.
+      // The batch is chosen only once the server answers, because more operations gather until then.
       const waiting = (error: RequestError) => this.waiting(this.user, error);
       const since = await this.outbox.clock.read({ user: this.user, signal, waiting });
       const batch = this.#batchOf(turn);
@@ -221,14 +238,15 @@ export class OperationQueue implements WriteSource {
     if (verdict !== undefined) this.#batchSize.answered(bytesOf([write]), sentAt, performance.now());
     if (verdict?.kind === 'accepted') this.arrived(write, verdict.token, verdict.answer);
     if (verdict?.kind !== 'refused' || !(await this.uploads?.mend(write, verdict.error))) return verdict;
-    // W36. Its next attempt finds its key fenced, and goes on under the next.
+    // The refusal has blocked the idempotency key. The next attempt notices that, and takes a new key (W36).
     await this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, state: 'queued' }))));
     return undefined;
   }
 
-  /** The request of an operation, with its key. */
+  /** The request of an operation, with its idempotency key. */
   bodyOf(write: OutboxWrite): object {
-    const [{ outbox }, { client }] = [this, this.store];
+    const { outbox } = this;
+    const { client } = this.store;
     const keyed = { idempotencyKey: idempotencyKeyOf(write), idempotencySince: write.since };
     if (write.request === undefined) return {};
     const seen = outbox.seen(write, client);
@@ -249,7 +267,7 @@ export class OperationQueue implements WriteSource {
     });
   }
 
-  /** One attempt. The server stops at the first operation that fails. */
+  /** Makes one attempt. The server stops at the first operation that fails. */
   async #sendTogether(batch: readonly OutboxWrite[], since: string | undefined, signal: AbortSignal): Promise<void> {
     const { outbox, store } = this;
     const claim = (write: OutboxWrite) => claimed(write, outbox.tab, Date.now(), { ...write, since });
@@ -265,7 +283,7 @@ export class OperationQueue implements WriteSource {
     if (this.#failedKey === undefined)
       this.#batchLength = Math.min(shortBatch * this.#batchLength, syncLimits.batchedOperations);
     else if (batch.length > shortBatch) this.#batchLength = shortBatch;
-    // V39. The last token stands for the whole batch, so a sync has few tokens to check.
+    // The last token stands for the whole batch, so a sync has few tokens to check for lost writes (V39).
     const token = answers[taken.length - 1]?.extensions?.causality?.token;
     const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token });
     await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });

@@ -10,6 +10,7 @@ import type { Steps } from '../../../replica/environment/turns.ts';
 import { Lock } from '../../connection/lock.ts';
 import { newKey } from '../../connection/random.ts';
 import { Retry } from '../../connection/retry.ts';
+import { unlessAborted } from '../../connection/signals.ts';
 import type { Status } from '../../connection/status.ts';
 import { WritableStore } from '../../connection/store.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
@@ -65,8 +66,8 @@ export class DeviceStore {
   #taking = Promise.resolve();
   /** The keys of operations that the copy includes, and that the storage still has. */
   readonly #included = new Set<string>();
-  /** The operations that are shown while they are being stored. */
-  readonly #storing = new Map<OutboxWrite, Promise<unknown>>();
+  /** The operations that are shown while they are being stored, or sent from memory after that has failed. */
+  readonly #storing = new Map<OutboxWrite, { readonly stored: Promise<void>; readonly withdrawn: AbortSignal }>();
   /** The keys that other tabs have changed; undefined unless a refresh is due. */
   #stale: Set<string> | undefined;
   readonly #retry: Retry;
@@ -97,7 +98,7 @@ export class DeviceStore {
 
   /** Resolves once all that was asked so far is done. */
   async settled(): Promise<void> {
-    await Promise.allSettled([this.#tasks.settled(), ...this.#storing.values()]);
+    await Promise.allSettled([this.#tasks.settled(), ...Array.from(this.#storing.values(), ({ stored }) => stored)]);
     await this.#options.shown.settled();
   }
 
@@ -114,23 +115,38 @@ export class DeviceStore {
     changed();
   }
 
-  /** Shows an operation at once, and stores it. @throws {StorageError} the operation is taken back */
-  async add(write: OutboxWrite, replacedKey?: string): Promise<void> {
+  /**
+   * Shows an operation at once, and stores it. After a failure it stays shown: call `add` again, or else `forget`.
+   * @param withdrawn the operation goes from memory instead. It stays shown until the rows change, since those may
+   *   include it. @see WriteStore.add
+   * @throws {StorageError} @throws the reason of the signal
+   */
+  async add(write: OutboxWrite, replacedKey: string | undefined, withdrawn: AbortSignal): Promise<void> {
     const { queue, shown, changed } = this.#options;
-    const changes = new Map<string, OutboxWrite | undefined>([[write.key, write]]);
-    const stored = queue.store.commit(replacedKey ? changes.set(replacedKey, undefined) : changes);
-    this.#storing.set(write, stored);
-    shown.add(write);
+    const isNew = !this.#storing.has(write);
+    const stored = unlessAborted(queue.store.add(write, replacedKey, withdrawn), withdrawn);
+    this.#storing.set(write, { stored, withdrawn });
+    if (isNew) shown.add(write);
     try {
       await stored;
-    } catch (error) {
-      shown.remove(write.key);
-      this.#failed(error);
-      throw failureOf(error);
-    } finally {
       this.#storing.delete(write);
+    } catch (error) {
+      if (!withdrawn.aborted) this.#failed(error);
+      throw error;
+    } finally {
       changed();
     }
+  }
+
+  /** Ends an operation that was withdrawn. */
+  forget(write: OutboxWrite, hasFailed: boolean): void {
+    const { queue, shown, changed } = this.#options;
+    this.#storing.delete(write);
+    queue.endUnstored(write, hasFailed);
+    // A committed effect stays until the next rows replace it. The retry ends it even if no row has changed.
+    if (hasFailed) shown.remove(write.key);
+    else this.#retry.schedule();
+    changed();
   }
 
   /** Batches that arrive during a commit share the next. Resolves once the batch is stored and shown, or dropped. */
@@ -270,7 +286,8 @@ export class DeviceStore {
 
   *#show(): Steps<void> {
     const { shown, rowsShown } = this.#options;
-    rowsShown(yield* shown.show(this.copy, [...this.#pending()]));
+    const writes = [...this.#pending()].filter((write) => !this.#storing.get(write)?.withdrawn.aborted);
+    rowsShown(yield* shown.show(this.copy, writes));
   }
 
   #replaced(): void {

@@ -127,14 +127,17 @@ it('deletes the rows that only an evicted scope held, also offline and after a r
   expect(new Set((await stored()).match(/receipt-\w+/g))).toEqual(new Set(['receipt-yes']));
 });
 
-it('neither shows nor sends a mutation that it cannot store', async () => {
+it('neither shows nor sends a mutation that it cannot store offline', async () => {
   const client = await device.syncedTab();
+  device.goOffline();
+  await world.until(() => !client.status.get().isConnected);
   const full = fillStorage();
 
   const { errors } = await client.execute(vote, { card, weight: 1 });
   expect(errors).toMatchObject([{ extensions: { code: 'STORAGE_FAILED' } }]);
   expect(await votesOn(client)).toEqual({ [card]: 0 });
   full.mockRestore();
+  device.goOnline();
   await client.execute(vote, { card, weight: 2 });
   await client.synced();
 

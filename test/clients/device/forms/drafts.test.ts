@@ -61,8 +61,8 @@ describe('V96: a draft', () => {
 
   it("is saved if its mutation is queued, and only the server's values are missing", async () => {
     const { editor, type, finish } = await openEditor();
-    const errors = [{ message: 'the field loud needs the server', extensions: { code: 'NOT_SYNCED' } }];
-    editor.fail = () => ({ data: {}, errors, extensions: { pending: true } });
+    const missing = [{ message: 'the field loud needs the server', extensions: { code: 'NOT_SYNCED' } }];
+    editor.fail = () => ({ data: {}, extensions: { pending: true, missing } });
 
     await type('new', 1_000);
     await finish();

@@ -167,10 +167,12 @@ describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with wa
     await world.until(() => client.status.get().waiting === 1);
     device.goOffline();
 
+    const missing = [{ path: ['updateReport'], extensions: { code: 'NOT_SYNCED' } }];
     expect(await world.within(8_000, result)).toMatchObject({
-      errors: [{ extensions: { code: 'OUTCOME_UNKNOWN' } }],
-      extensions: pending,
+      data: { updateReport: null },
+      extensions: { ...pending, missing },
     });
+    expect((await result).errors).toBeUndefined();
     device.goOnline();
     await client.synced();
     await world.settled();

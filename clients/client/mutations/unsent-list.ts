@@ -1,5 +1,6 @@
-/** W54. The list of `status.unsent`. An entry stays the same object until its error changes. */
+/** The list `status.unsent`. An entry stays the same object until its error changes, which spares renders (W54). */
 import { getOperationAST } from 'graphql';
+import { ignore } from '../../../common/ignore.ts';
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';
 import type { UnsentOperation } from '../../connection/status.ts';
 import { isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
@@ -8,18 +9,26 @@ import { placeAmong } from '../../outbox/write-queue.ts';
 import type { WriteChanges, WriteStore } from '../../outbox/write-store.ts';
 import { StorageError } from '../../storage/storage.ts';
 import { documentOf } from '../api/requests.ts';
-import { receiptOfCancelled } from './cancellations.ts';
-import { operationIn } from './operation-queue.ts';
+import { overdueCode } from '../link/overdue.ts';
+import { receiptOfCancelled } from '../queue/cancellations.ts';
+import { operationIn } from '../queue/operation-queue.ts';
 
-/** An operation from its listing on. An entry that the app keeps still knows how its operation ended. */
+/** A listed mutation. It outlives its place in the list, so that a late `cancel` knows how the mutation ended. */
 interface Listed {
   write: OutboxWrite;
-  /** Are called once the operation has stopped waiting, or the session has ended. */
+  /** They are called once the mutation has stopped waiting, or the session has ended. */
   readonly waiters: (() => void)[];
 }
 
 const undecided =
   'the client was closed, or its user has left, before the mutation was cancelled: see status.unsent at the next start';
+
+const blockageCodes: ReadonlySet<unknown> = new Set(['REQUEST_BLOCKED', overdueCode]);
+
+/** Why a mutation holds up the outbox. Tabs that do not send learn it only from the stored record (W53, W57). */
+function obstacleOf({ errors, lastErrors }: OutboxWrite): OutboxWrite['errors'] {
+  return errors ?? (blockageCodes.has(lastErrors?.[0]?.extensions?.code) ? lastErrors : undefined);
+}
 
 const errorsOf = ({ errors, lastErrors }: OutboxWrite) => errors ?? lastErrors;
 
@@ -34,14 +43,16 @@ export function descriptionOf(write: OutboxWrite) {
   };
 }
 
-export class UnsentOperations {
+export class UnsentList {
   list: readonly UnsentOperation[] = [];
   readonly #store: WriteStore;
   readonly #signal: AbortSignal;
   readonly #listedByKey = new Map<string, Listed>();
   /** In the order of `list`. */
   readonly #writes: OutboxWrite[] = [];
-  /** What the app cancels in one go shares a transaction. */
+  /** The mutation whose error the status shows. */
+  #obstructed: OutboxWrite | undefined;
+  /** The cancellations of one synchronous run share a transaction. */
   #marking: { readonly keys: Set<string>; readonly stored: Promise<unknown> } | undefined;
 
   constructor(store: WriteStore, signal: AbortSignal) {
@@ -50,26 +61,42 @@ export class UnsentOperations {
     signal.addEventListener('abort', () => this.#listedByKey.forEach(wake));
   }
 
+  get error(): RequestError | undefined {
+    const errors = this.#obstructed && obstacleOf(this.#obstructed);
+    return errors && new RequestError(errors);
+  }
+
   update(changes: WriteChanges): void {
-    let list: UnsentOperation[] | undefined;
-    for (const [key, write] of changes) {
-      const listed = this.#listedByKey.get(key);
-      const waits = write !== undefined && !isJudged(write);
-      if (listed === undefined) {
-        if (!waits) continue;
-        list ??= this.list.slice();
-        this.#insert(list, { write, waiters: [] });
-        continue;
-      }
-      const former = listed.write;
-      listed.write = write ?? former;
-      if (waits && errorsOf(write)?.[0]?.message === errorsOf(former)?.[0]?.message) continue;
-      list ??= this.list.slice();
-      this.#remove(list, former);
-      if (waits) this.#insert(list, listed);
-      else wake(listed);
+    // The app may hold the present list, so the first change copies it.
+    let copy: UnsentOperation[] | undefined;
+    const edit = () => (copy ??= this.list.slice());
+    for (const [key, write] of changes) this.#change(key, write, edit);
+    this.list = copy ?? this.list;
+    this.#findObstructed(changes);
+  }
+
+  #change(key: string, write: OutboxWrite | undefined, edit: () => UnsentOperation[]): void {
+    const listed = this.#listedByKey.get(key);
+    const waits = write !== undefined && !isJudged(write);
+    if (listed === undefined) {
+      if (waits) this.#insert(edit(), { write, waiters: [] });
+      return;
     }
-    this.list = list ?? this.list;
+    const former = listed.write;
+    listed.write = write ?? former;
+    if (waits && errorsOf(write)?.[0]?.message === errorsOf(former)?.[0]?.message) return;
+    this.#remove(edit(), former);
+    if (waits) this.#insert(edit(), listed);
+    else wake(listed);
+  }
+
+  /** The whole list is searched only if the obstructed mutation itself has changed. */
+  #findObstructed(changes: WriteChanges): void {
+    const former = this.#obstructed;
+    if (former !== undefined && !changes.has(former.key)) return;
+    const keys = former === undefined ? [...changes.keys()] : this.#writes.map(({ key }) => key);
+    const writes = keys.map((key) => this.#listedByKey.get(key)?.write);
+    this.#obstructed = writes.find((write) => write && obstacleOf(write));
   }
 
   #insert(list: UnsentOperation[], listed: Listed): void {
@@ -96,7 +123,7 @@ export class UnsentOperations {
       cancel: () => {
         const outcome = this.#cancel(listed);
         // An app that does not await the outcome may close the client first.
-        outcome.catch(() => undefined);
+        outcome.catch(ignore);
         return outcome;
       },
     };
@@ -125,7 +152,7 @@ export class UnsentOperations {
 
   #storeMarks(keys: readonly string[]): Promise<unknown> {
     this.#marking = undefined;
-    // W35. Only this tab's copy knows of an attempt that was made while the storage failed.
+    // Only this tab's copy knows of an attempt that was made while the storage failed (W35).
     const latest = (stored: OutboxWrite) =>
       isUntried(stored) ? (this.#store.writes.get(stored.key) ?? stored) : stored;
     const mark = (writes: readonly OutboxWrite[]) =>

@@ -1,0 +1,57 @@
+/** What mutations need of the rest of the client. */
+import type { Status } from '../../connection/status.ts';
+import type { Store } from '../../connection/store.ts';
+import type { User } from '../../connection/users.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import type { Log, OperationOptions, Result } from '../api/types.ts';
+import type { SessionFiles } from '../files/session-files.ts';
+import type { OnlineLink } from '../link/online-link.ts';
+import type { OperationQueue } from '../queue/operation-queue.ts';
+import type { CatchUps } from '../rows/catch-ups.ts';
+import type { DeviceStore } from '../rows/device-store.ts';
+import type { ShownState } from '../rows/shown-state.ts';
+import type { SeenState } from '../seen/seen-state.ts';
+import type { StorageState } from '../storage/transitions.ts';
+
+export interface MutationsOptions {
+  readonly link: OnlineLink;
+  readonly storage: Store<StorageState>;
+  readonly log: Log | undefined;
+  /** The options that the app has set for all its mutations. */
+  readonly defaults: Pick<OperationOptions, 'listRefusals' | 'waitFor'>;
+  /** Is called after a mutation that only the server has run, because that may have set or deleted a cookie. */
+  serverRan(): void;
+}
+
+export interface MutationSession {
+  readonly signal: AbortSignal;
+  readonly status: Status;
+  readonly shown: ShownState;
+  readonly seen: SeenState;
+  readonly queue: OperationQueue;
+  readonly store: DeviceStore;
+  readonly catchUps: CatchUps;
+  readonly autoSync: { freeSpace(): Promise<boolean> } | undefined;
+  /** Whether the first attempt to sync has brought a schema, or has failed. */
+  readonly hasTried: boolean;
+  readonly isCleared: boolean;
+  /** Makes this tab the one that sends. */
+  lead(): Promise<void>;
+  /** @returns false if the session or the signal ends before the condition holds */
+  until(holds: () => boolean, signal?: AbortSignal): Promise<boolean>;
+}
+
+/** The parts that exist only once the user's session has opened. */
+export interface MutationDevice {
+  readonly session: MutationSession;
+  /** The code for files comes with the second chunk. */
+  readonly later: {
+    readonly hasUnsentFiles: boolean;
+    readonly present: { readonly files: SessionFiles } | undefined;
+    /** @returns undefined if the request names no file */
+    filesFor(body: object): Promise<SessionFiles | undefined>;
+  };
+  /** @see OutboxWrite.formerUser */
+  readonly formerUser: User | undefined;
+  readonly warnings: { mutationTried(request: ClientRequest, holes: NonNullable<Result['errors']>): void };
+}

@@ -1,0 +1,148 @@
+/** Sends a mutation that is not in the outbox: the device cannot run it, or cannot store it. */
+import { fenceDocument } from '../../../common/fence-document.ts';
+import { lineLimits } from '../../../common/limits/lines.ts';
+import { pause } from '../../connection/pause.ts';
+import { RequestError } from '../../connection/request-error.ts';
+import type { Trial } from '../../device/engine-types.ts';
+import { bodyOf } from '../../outbox/delivery.ts';
+import { Outbox } from '../../outbox/outbox.ts';
+import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
+import { isKeyTaken } from '../../outbox/transitions.ts';
+import { StorageError } from '../../storage/storage.ts';
+import { resultFrom, tokenIn } from '../api/requests.ts';
+import type { Result } from '../api/types.ts';
+import type { OnlineLink } from '../link/online-link.ts';
+import { askServer, isOnline, whileOnline } from '../link/server-operations.ts';
+import { type OperationQueue, queueNameOf } from '../queue/operation-queue.ts';
+import { neverSynced, withSchemaHint } from '../rows/shown-state.ts';
+import { type Call, keysOf } from './draft.ts';
+import type { MutationSession } from './host.ts';
+import { unknownOutcome } from './transitions.ts';
+
+/** How long a mutation from memory is repeated after an attempt that may have arrived. */
+const repeatMilliseconds = 8_000;
+
+const lostAnswer = unknownOutcome(
+  'the device cannot store this mutation, and the server has not answered it, so it may have been committed',
+);
+
+export const unstorable = (cause: unknown, remedy: string): StorageError =>
+  new StorageError(cause ?? 'its storage is not ready', `The mutation was not sent: ${remedy}`);
+
+/** A mutation's place among the writes of the outbox. */
+export class Place {
+  /** Whether the server has all mutations that were queued before this one. */
+  readonly #hasEarlier: () => boolean;
+  readonly #link: OnlineLink;
+  readonly #outbox: Outbox;
+  readonly #time: number;
+  #release: (() => void) | undefined;
+
+  constructor(link: OnlineLink) {
+    this.#link = link;
+    this.#outbox = Outbox.of(link.connection);
+    this.#hasEarlier = link.earlierWrites();
+    this.#time = this.#outbox.now();
+  }
+
+  /** Keeps the outbox from sending later writes, until `leave`. */
+  hold(): void {
+    this.#release ??= this.#outbox.hold(this.#time);
+  }
+
+  leave(): void {
+    this.#release?.();
+  }
+
+  /** Sends after the earlier writes. Later requests carry the token of the answer, so that any replica includes it. */
+  async send(request: () => Promise<Result>): Promise<Result> {
+    await whileOnline(this.#link, this.#hasEarlier);
+    const result = await request();
+    // An earlier write that is still on its way may get a newer token, which this one must not replace.
+    if (this.#hasEarlier()) this.#outbox.accepted({ source: queueNameOf(this.#link.user) }, tokenIn(result));
+    return result;
+  }
+}
+
+/**
+ * The body of an ordinary online mutation. It replaces whatever the server has, unless the app has passed `basedOn`.
+ * @param client the server lets a write replace all earlier ones under this name, even unseen ones (W10)
+ */
+export function plainBodyOf(call: Call, session: MutationSession | undefined, client: string): Call['request']['body'] {
+  const { request, basedOn, seed, replaced } = call;
+  const { body } = request;
+  if (basedOn === undefined && replaced === undefined) return body;
+  const anyRow: Trial = { kind: 'direct', result: {}, isOpenEnded: true };
+  const basisOf = (token: string) => session?.seen.byMutation(request, anyRow, token).basis ?? { basedOn: token };
+  const causality = basedOn === undefined ? undefined : { ...basisOf(basedOn), client };
+  const extensions = { ...body.extensions, causality, device: { seed } };
+  return { ...body, extensions };
+}
+
+/**
+ * The body of a write that the storage did not take. Under the store's name it replaces the device's earlier writes, as
+ * it should. But an earlier one that has yet to arrive would in turn replace it, so then it takes another name.
+ */
+export function unstoredBodyOf(write: OutboxWrite, queue: OperationQueue, otherName: string): object {
+  const { outbox, store } = queue;
+  const isUnsent = (other: OutboxWrite) => !isJudged(other) && other.made.last < write.made.last;
+  if (write.request === undefined || ![...store.writes.values()].some(isUnsent)) return queue.bodyOf(write);
+  const writer = { client: otherName, after: queue.after(), ...outbox.whileConnected(write) };
+  return bodyOf(write.request, outbox.clock, writer);
+}
+
+/** For a mutation that the device cannot run. @param trial says why, unless the device has no schema yet */
+export async function sendDirect(link: OnlineLink, body: object, call: Call, trial?: Trial): Promise<Result> {
+  const wasConnected = link.connection.status.get().isConnected;
+  const sentAt = performance.now();
+  const result = await askServer(link, body, call.request.headers);
+  if (result !== undefined) return result;
+  const { errors = [] } = withSchemaHint(trial?.result ?? neverSynced.offline);
+  // Offline, a request fails at once. One that has hung may have arrived, even if the device seemed offline.
+  const hasHung = performance.now() - sentAt > lineLimits.quietMilliseconds;
+  const doubt = wasConnected || hasHung ? '. The connection was lost on the way, so the mutation may have counted' : '';
+  return resultFrom('device', { errors: errors.map((error) => ({ ...error, message: error.message + doubt })) });
+}
+
+/**
+ * For a mutation that the device cannot store. All attempts share one idempotency key.
+ * @param cause why the storage is unusable @throws {StorageError} the device is offline, and nothing was sent
+ */
+export async function sendFromMemory(link: OnlineLink, body: object, call: Call, cause: unknown): Promise<Result> {
+  const mayBeOnline = link.connection.status.get().isConnected || (await isOnline(link));
+  if (!mayBeOnline || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
+  const idempotencyKey = idempotencyKeyOf(keysOf(call));
+  const keyed = (json: object) => ({ ...json, extensions: { ...Reflect.get(json, 'extensions'), idempotencyKey } });
+  let attempts = 0;
+  const attempt = () => {
+    attempts += 1;
+    return keyed(body);
+  };
+  const send = () => untilAnswered(link, attempt, call);
+  const result = await send();
+  if (result === undefined) return lostAnswer;
+  if (result.errors === undefined || attempts === 1) return result;
+
+  // A mutation that is reported as refused must not be committed later:
+  // 1. The first attempt is delayed in the network.
+  // 2. The server refuses the second attempt, which leaves the key unused.
+  // 3. The reason for the refusal goes away, and the first attempt arrives.
+  // So a fence, which is an empty mutation, uses the key up first (W36).
+  const fence = await untilAnswered(link, keyed({ query: fenceDocument }), call);
+  const refusal = fence?.errors && new RequestError(fence.errors);
+  if (fence === undefined || refusal?.isTemporary) return lostAnswer;
+  return refusal && isKeyTaken(refusal) ? ((await send()) ?? lostAnswer) : result;
+}
+
+/** @returns undefined if the outcome is still open after some seconds */
+async function untilAnswered(link: OnlineLink, body: object, { request }: Call): Promise<Result | undefined> {
+  let deadline: number | undefined;
+  for (let round = 0; !link.signal.aborted; round += 1) {
+    const result = await askServer(link, body, request.headers);
+    if (result !== undefined && result.errors?.[0]?.extensions?.code !== 'OUTCOME_UNKNOWN') return result;
+    deadline ??= performance.now() + repeatMilliseconds;
+    if (performance.now() >= deadline) break;
+    await pause(Math.min(round, 3), link.signal);
+  }
+  return undefined;
+}
