@@ -60,6 +60,12 @@ const writeIn = (found: Entries, key: string) => found.get(writePrefix + key) as
 const entriesOf = (changes: WriteChanges): Map<string, unknown> =>
   new Map(Array.from(changes, ([key, write]) => [writePrefix + key, write]));
 
+/** Reads the writes of a store without sending them. @throws {StorageError} */
+export async function storedWritesOf(storage: DeviceStorage): Promise<readonly OutboxWrite[]> {
+  const found = await storage.read(writePrefix);
+  return [...found.keys()].flatMap((name) => writeIn(found, name.slice(writePrefix.length)) ?? []);
+}
+
 export class WriteStore {
   readonly error = new WritableStore<StorageError | undefined>(undefined);
   /** W10. The name under which its writes are sent. */

@@ -29,7 +29,7 @@ export interface ClientRequest extends LocalRequest {
 
 /** What only the adapters of the libraries pass. */
 export interface LibraryOptions extends WatchOptions {
-  /** V87. Online, a watch shows no new hole, as a library's components rely on the schema's types. */
+  /** Online, a watch waits for the values that only the server has, as components rely on the schema's types (V87). */
   readonly awaitsValues?: boolean;
 }
 
@@ -38,7 +38,7 @@ export interface RenderingClient {
   noteRendered(request: ClientRequest, result: Result): Promise<void>;
 }
 
-/** Apps have fewer documents, unless they put values into the text. */
+/** The limit of the cache. An app has fewer documents, unless it puts values into their text. */
 const mostParsed = 1_000;
 
 const parsedByText = new Map<string, DocumentNode>();
@@ -58,7 +58,8 @@ const isNode = (document: unknown): document is DocumentNode => Array.isArray(Ob
 /** Copies the variables, as the app may change them later. @throws {RequestError} @throws {GraphQLError} */
 export function requestOf(given: unknown, values: unknown, options: LibraryOptions = {}): ClientRequest {
   const query = isNode(given) ? printed(given) : String(given);
-  const [document, operationName] = [documentOf(query), options.operationName || undefined];
+  const document = documentOf(query);
+  const operationName = options.operationName || undefined;
   const kind = getOperationAST(document, operationName)?.operation;
   if (kind === undefined) throw badInput('operationName: name one operation of the document');
   const variables = jsonFieldsOf(Object(values), ['variables']);
@@ -77,7 +78,7 @@ export function requestOf(given: unknown, values: unknown, options: LibraryOptio
   };
 }
 
-/** V84. Asks the server to name each document in the result of a query. */
+/** Asks the server to name each document in a query's result, so that the device can match them with its rows (V84). */
 export function identifying(request: ClientRequest): ClientRequest {
   const { kind, body } = request;
   if (kind !== 'query') return request;

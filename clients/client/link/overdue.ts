@@ -1,4 +1,4 @@
-/** W57. `fetch` shows no progress of an upload, so the status admits that a silent mutation may hang. */
+/** `fetch` reports no progress of an upload, so a slow mutation looks like a stuck one. The status then says so (W57). */
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';
@@ -7,7 +7,10 @@ export const overdueCode = 'ANSWER_OVERDUE';
 
 const problem = `a mutation has had no answer for ${lineLimits.overdueMilliseconds / 1_000} s, and is slow or hangs: wait, or cancel it`;
 
-/** Reports a status that has looked healthy for too long. @returns a function to call once the mutation is answered */
+/**
+ * Reports an error if the status looks healthy for too long while the mutation has no answer.
+ * @returns a function to call once the mutation is answered
+ */
 export function whenOverdue({ status }: Connection, report: (error: RequestError) => void): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const expire = () => report(new RequestError(temporaryErrors(overdueCode, problem)));
@@ -19,10 +22,10 @@ export function whenOverdue({ status }: Connection, report: (error: RequestError
       timer = undefined;
     }
   };
-  const leave = status.subscribe(review);
+  const unsubscribe = status.subscribe(review);
   review();
   return () => {
-    leave();
+    unsubscribe();
     clearTimeout(timer);
   };
 }

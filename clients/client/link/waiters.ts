@@ -1,4 +1,4 @@
-/** The callers that wait for a condition on a session's state. */
+/** The callers that wait for a condition on the client's state. */
 export class Waiters {
   readonly #ended: AbortSignal;
   readonly #checks = new Set<() => void>();
@@ -8,7 +8,7 @@ export class Waiters {
     this.#ended = ended;
   }
 
-  /** @returns false if the session or the signal ends before the condition holds */
+  /** @returns false if `ended` or the signal ends before the condition holds */
   until(holds: () => boolean, signal?: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
       const check = () => {

@@ -1,4 +1,4 @@
-/** V98. Gets the second chunk from the entry that the app has imported. */
+/** Gets the second chunk: at once for `tideline/client`, and by a download for `tideline/client/lazy` (V98). */
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';
 import type * as secondChunk from './second-chunk.ts';
 

@@ -43,6 +43,6 @@ async function adoptFormerWrites(
     );
   }
 
-  // What cannot be read stays for the next start.
+  // A database that cannot be read keeps its writes for the next start.
   await Promise.allSettled((await databaseNames().catch(() => [])).map(adopt));
 }

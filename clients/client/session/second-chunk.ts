@@ -1,6 +1,6 @@
 /**
- * V98. The code that a device does not need to read and write its stored documents. With lazy.ts, it is a chunk of its
- *      own. The sync is part of it, so a page that has synced has all its code.
+ * The code that a device does not need to read and write its stored documents. With lazy.ts, a bundler makes it a chunk
+ * of its own. The sync is part of it, so a page that has synced has all its code for a later offline start (V98).
  */
 
 import { nobody, type User } from '../../connection/users.ts';
@@ -20,6 +20,7 @@ import { catchUpAsLeader } from '../rows/leader-catch-up.ts';
 import type { OpenReader } from '../rows/open-reader.ts';
 import { startSyncTimers } from '../rows/sync-timers.ts';
 import type { Absence } from '../users/absence.ts';
+import { reportUnsentOf } from '../users/ended-session.ts';
 import { HandBack } from '../users/hand-back.ts';
 import type { KeptValues } from '../values/kept-values.ts';
 import { ValueUpkeep } from '../values/value-upkeep.ts';
@@ -29,7 +30,7 @@ import type { Session } from './session.ts';
 export { socketsOf } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
 export { adoptReleased } from '../../tanstack-db/released-writes.ts';
-// Metro does not take `export * as`.
+// React Native's bundler does not support `export * as`.
 export { diagnostics };
 
 export interface PartsOptions {
@@ -60,10 +61,11 @@ export interface Parts {
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
 export async function openParts(session: Session, options: PartsOptions): Promise<Parts> {
-  const { storage, absence, device, fileSettings, keptValues } = options;
+  const { storage, absence, device, fileSettings, formerUser, keptValues } = options;
   const files = new SessionFiles(session, storage, device, fileSettings);
   const lost = new LostList(session, files.operations, device);
   await files.open();
+  if (formerUser !== undefined) await reportUnsentOf(formerUser, storage, session.status.part(), session.signal);
   const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
   const derivation = session.autoSync && new Derivation(session, session.autoSync);
   const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);

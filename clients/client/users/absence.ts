@@ -1,6 +1,7 @@
 /**
- * V26. What a device remembers while it has no token: who was signed in last, and the mutations that have failed since.
- * An app gives no token after a sign-out, but may also give none while its token endpoint fails.
+ * What a device remembers while it has no token: who was signed in last, and the mutations that have failed since.
+ * An app gives no token after a sign-out, but may also give none while its token endpoint fails. The user may then
+ * still be typing, so their failed mutations are kept for their return (V26).
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { newKey } from '../../connection/random.ts';
@@ -27,7 +28,7 @@ interface StoredAbsence {
   readonly failed: readonly FailedMutation[];
 }
 
-/** Only this file writes the entry. */
+/** The cast is safe, because only this file writes the entry. */
 const absenceIn = (found: Entries) => found.get(absenceKey) as StoredAbsence | undefined;
 
 /** The codes that the lack of a token can cause. */
@@ -39,7 +40,7 @@ const foundNothing = 'the mutation ran without a token, and may have found none 
 const listsNothing = (payload: unknown): boolean =>
   Object.values(payload ?? {}).every((member) => !Array.isArray(member) || member.length === 0);
 
-/** A quick test, as the exact answer needs the absent user's schema. */
+/** Whether the lack of a token may explain a result. It is only a first test: `keep` decides with the user's schema. */
 export function mayLackToken({ document, operationName }: ClientRequest, { errors }: Result): boolean {
   if (errors) return tokenlessCodes.includes(errors[0]?.extensions?.code);
   return rootFieldsOf(document, operationName).some((name) => /remove|update/i.test(name));
@@ -67,7 +68,7 @@ export class Absence {
     return user;
   }
 
-  /** Keeps a mutation that the user's device would have queued. Any other, such as a sign-in, may hold a secret. */
+  /** Keeps only a mutation that the user's device would have queued. Any other, such as a sign-in, may hold a secret. */
   async keep(known: User | undefined, request: ClientRequest, result: Result): Promise<void> {
     const user = await this.begin(known);
     const hashed = user === undefined ? undefined : await storedManifest(partOf(this.#storage, user));

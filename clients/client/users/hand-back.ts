@@ -1,11 +1,15 @@
 /**
- * V26. Lists for a user who has returned the mutations that were refused in their absence. A visitor may have made
- * them, so those that still wait are sent without a token, and only `retry` sends any as the user.
+ * When a user signs in again, this lists in `status.refused` the mutations that failed while they had no token (V26).
+ * A visitor may have made those mutations. So any that are still queued are sent without a token, and only the app's
+ * call of `retry` sends one as the user.
  */
+
+import { ignore } from '../../../common/ignore.ts';
 import { attachmentIdsIn, type RecordFields } from '../../../uploads/records/attachments.ts';
+import { Lock } from '../../connection/lock.ts';
 import { anySignal } from '../../connection/signals.ts';
 import { Status } from '../../connection/status.ts';
-import { nobody } from '../../connection/users.ts';
+import { nobody, type User } from '../../connection/users.ts';
 import { isWhole } from '../../files/file-states.ts';
 import { FileStore } from '../../files/file-store.ts';
 import { isJudged, nothingSeen, type OutboxWrite } from '../../outbox/outbox-write.ts';
@@ -15,25 +19,28 @@ import { type DeviceStorage, StorageError } from '../../storage/storage.ts';
 import { Cancellations } from '../queue/cancellations.ts';
 import { fileIdsOf, OperationQueue, type OperationWrite, operationIn } from '../queue/operation-queue.ts';
 import { basisKeys, ConfirmedCopy } from '../rows/confirmed-copy.ts';
-import type { Session } from '../session/session.ts';
 import { partOf } from '../storage/user-storage.ts';
 import type { Absence, FailedMutation } from './absence.ts';
 
-const ignore = (): void => {};
+interface ReturningUser {
+  readonly user: User;
+  readonly signal: AbortSignal;
+  readonly queue: OperationQueue;
+}
 
 export class HandBack {
-  readonly #session: Session;
+  readonly #session: ReturningUser;
   readonly #absence: Absence;
   readonly #userFiles: FileStore;
   readonly #visitorFiles: FileStore;
   readonly #visitorWrites: WriteStore;
   /** By key, the visitor's refused writes that the user is yet to get. */
   readonly #refused = new Map<string, OutboxWrite>();
-  #tasks: Promise<void> = Promise.resolve();
+  readonly #tasks = new Lock();
   #sent: Promise<void> | undefined;
 
-  constructor(session: Session, userFiles: FileStore, storage: DeviceStorage, absence: Absence) {
-    // A listener would outlive the session.
+  constructor(session: ReturningUser, userFiles: FileStore, storage: DeviceStorage, absence: Absence) {
+    // The storage has no way to remove a listener, so one that is added here would outlive the session.
     const part = { ...partOf(storage, nobody), onEnd: ignore };
     this.#session = session;
     this.#absence = absence;
@@ -50,20 +57,20 @@ export class HandBack {
 
   /** Resolves once each mutation is accepted or listed, or the server holds them up, or the session has ended. */
   async settled(): Promise<void> {
-    await this.#tasks;
+    await this.#tasks.settled();
     await this.#sent;
-    await this.#tasks;
+    await this.#tasks.settled();
   }
 
-  /** What a failing storage leaves undone, the user's next session does. */
+  /** A failure of the storage is ignored, because the user's next session repeats the task. */
   #inTurn(task: () => Promise<void>): void {
-    this.#tasks = this.#tasks.then(() => (this.#session.signal.aborted ? undefined : task())).catch(ignore);
+    this.#tasks.run(() => (this.#session.signal.aborted ? undefined : task())).catch(ignore);
   }
 
   async #followVisitor(): Promise<void> {
     const { user } = this.#session;
     const waiting = new Set<string>();
-    let end = ignore;
+    let end: () => void = ignore;
     await this.#visitorWrites.load();
     this.#visitorWrites.subscribe((changes) => {
       for (const [key, write] of changes) {
@@ -90,7 +97,7 @@ export class HandBack {
   #sendAsVisitor(status: Status, signal: AbortSignal): void {
     const { outbox, customMutations } = this.#session.queue;
     const store = this.#visitorWrites;
-    // V4. Another tab may still show the visitor's rows.
+    // Another tab may still sync the visitor's rows. It must learn that mutations were sent before it stores more (V4).
     store.companion = { names: basisKeys, change: (found) => new ConfirmedCopy().noteSending(found) };
     const queue = new OperationQueue({
       customMutations,
@@ -144,7 +151,7 @@ export class HandBack {
     for (const id of copied) if (!named.has(id)) await this.#visitorFiles.change(id, () => undefined);
   }
 
-  /** A copy counts as a refused upload, which only a retry sends. @returns the records of the copies, by id */
+  /** Each copy is marked as a refused upload, so that only a retry sends it. @returns their records, by id */
   async #copyFiles({ body, errors }: FailedMutation): Promise<Record<string, RecordFields>> {
     const records: Record<string, RecordFields> = {};
     for (const id of attachmentIdsIn(JSON.stringify(body))) {
