@@ -21,8 +21,6 @@ export interface ClientRequest extends LocalRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** The option `partial`. */
   readonly allowsPartial?: boolean | undefined;
-  /** @see CheckedOptions */
-  readonly takesHoles?: boolean;
   /** @see LibraryOptions */
   readonly awaitsValues?: boolean;
 }

@@ -1,7 +1,11 @@
-/** Keeps a query live by its patches, or passes on the events of a subscription. The last result stands offline. */
+/**
+ * The transport of a watch that the server answers. It applies the patches of a live query, passes on the events of a
+ * subscription, and subscribes again after an interruption. Its listener decides what the app gets.
+ */
 import type { FormattedExecutionResult } from 'graphql';
 import { type Patch, patchBetween, patched } from '../../../common/json-patch.ts';
 import { loadErrorOf, type RequestError } from '../../connection/request-error.ts';
+import { Retry } from '../../connection/retry.ts';
 import { type ClientRequest, resultFrom, tokenIn } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from './online-link.ts';
@@ -16,12 +20,14 @@ export interface ServerListener {
   interrupted?(): void;
   /** The server has ended a subscription. */
   ended(): void;
+  /** May replace the causality token of an attempt with a later one, which the replica then waits for. */
+  raiseToken?(token: string | undefined): string | undefined;
 }
 
-/** So often, replicas may lack the version of a token. That version is then taken for lost. */
+/** If replicas lack the version of a token so many times in a row, the watch takes that version for lost. */
 const mostTimesBehind = 5;
 
-/** After the final error of a query. A write or a deploy may mend its cause. */
+/** A query with a final error is tried again after this time, because a write or a deploy may mend the cause. */
 const retryMilliseconds = 30_000;
 
 export class ServerWatch {
@@ -29,15 +35,21 @@ export class ServerWatch {
   readonly #request: ClientRequest;
   readonly #listener: ServerListener;
   readonly #stopped = new AbortController();
+  readonly #retry = new Retry(() => this.#follow(), {
+    firstMilliseconds: retryMilliseconds,
+    signal: this.#stopped.signal,
+  });
+  /** The result to which the next patch applies. */
   #last: object | undefined;
-  #isTold = false;
-  /** The token of the last result. The next replica waits for it, so that the watch does not go back. */
-  #seen: string | undefined;
+  /** Whether the listener has had a result, or has heard that the server is offline. */
+  #hasReported = false;
+  /** The token of the last result. The next replica waits for it, so that no older result follows. */
+  #lastToken: string | undefined;
   /** The token of the present attempt. */
-  #awaited: string | undefined;
-  #unreachable: string | undefined;
+  #attemptToken: string | undefined;
+  /** A token that no replica can reach, and that is no longer sent. */
+  #lostToken: string | undefined;
   #timesBehind = 0;
-  #retry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(link: OnlineLink, request: ClientRequest, listener: ServerListener) {
     this.#link = link;
@@ -47,7 +59,6 @@ export class ServerWatch {
   }
 
   stop(): void {
-    clearTimeout(this.#retry);
     this.#stopped.abort();
   }
 
@@ -60,11 +71,11 @@ export class ServerWatch {
         members: () => this.#members(),
         results: (message) => this.#take(message),
         completed: () => this.#request.kind === 'subscription' && this.#end(),
-        waiting: (error) => this.#tellOnce(error),
+        waiting: (error) => this.#reportOffline(error),
         lost: (refusal) => {
           if (refusal?.code === 'REPLICA_BEHIND' && ++this.#timesBehind === mostTimesBehind) this.#giveUpToken();
           this.#listener.interrupted?.();
-          this.#tellOnce(refusal);
+          this.#reportOffline(refusal);
         },
       })
       .catch((error: unknown) => this.#stopped.signal.aborted || this.#failed(loadErrorOf(error)));
@@ -74,23 +85,27 @@ export class ServerWatch {
     const { kind, variables } = this.#request;
     this.#listener.interrupted?.();
     const hasAll = this.#link.earlierWrites();
-    if (!(await whileOnline(this.#link, hasAll))) this.#tellOnce();
+    if (!(await whileOnline(this.#link, hasAll))) this.#reportOffline();
     await this.#link.until(hasAll, this.#stopped.signal);
-    // The app has had the events since its own token.
-    return kind === 'subscription' && variables.after && this.#seen ? { ...variables, after: this.#seen } : variables;
+    // A subscription that the app has resumed from a token must not get the events since then again.
+    const resumes = kind === 'subscription' && variables.after && this.#lastToken;
+    return resumes ? { ...variables, after: this.#lastToken } : variables;
   }
 
   #members(): object {
     const { operationName, extensions } = this.#request.body;
-    const token = this.#seen ?? this.#link.token;
-    this.#awaited = token === this.#unreachable ? undefined : token;
-    return { operationName, extensions: { ...extensions, causality: { token: this.#awaited }, live: true } };
+    const own = this.#lastToken ?? this.#link.token;
+    const token = this.#listener.raiseToken?.(own) ?? own;
+    this.#attemptToken = token === this.#lostToken ? undefined : token;
+    return { operationName, extensions: { ...extensions, causality: { token: this.#attemptToken }, live: true } };
   }
 
   #take(message: FormattedExecutionResult<unknown, unknown>): void {
     const { extensions: given, ...whole } = message;
     const { patch, ...extensions } = Object(given);
-    [this.#seen, this.#timesBehind, this.#isTold] = [tokenIn(message) ?? this.#seen, 0, true];
+    this.#lastToken = tokenIn(message) ?? this.#lastToken;
+    this.#timesBehind = 0;
+    this.#hasReported = true;
     if (this.#request.kind === 'query') this.#change(patch ?? patchBetween(this.#last, whole), extensions);
     else this.#listener.next(resultFrom('server', message));
   }
@@ -100,18 +115,18 @@ export class ServerWatch {
     this.#listener.next(resultFrom('server', { ...this.#last, extensions }));
   }
 
-  #tellOnce(error?: RequestError): void {
-    if (this.#isTold || this.#stopped.signal.aborted) return;
-    this.#isTold = true;
+  #reportOffline(error?: RequestError): void {
+    if (this.#hasReported || this.#stopped.signal.aborted) return;
+    this.#hasReported = true;
     this.#listener.offline(error);
   }
 
   #failed({ code, errors }: RequestError): void {
-    if (code === 'TOKEN_UNREACHABLE' && this.#awaited !== undefined) {
+    if (code === 'TOKEN_UNREACHABLE' && this.#attemptToken !== undefined) {
       this.#giveUpToken();
       this.#follow();
     } else if (this.#request.kind === 'query') {
-      this.#retry = setTimeout(() => this.#follow(), retryMilliseconds);
+      this.#retry.schedule();
       this.#take({ errors });
     } else {
       this.#take({ errors });
@@ -120,7 +135,8 @@ export class ServerWatch {
   }
 
   #giveUpToken(): void {
-    [this.#unreachable, this.#timesBehind] = [this.#awaited, 0];
+    this.#lostToken = this.#attemptToken;
+    this.#timesBehind = 0;
   }
 
   #end(): void {

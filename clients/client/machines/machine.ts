@@ -31,7 +31,7 @@ export interface MachineOptions<State, Event, Effect> {
   transition(state: State, event: Event): Step<State, Effect>;
   perform(effect: Effect): void;
   /** Adds facts that explain a transition to its entry. They must contain no value of a row or a variable. */
-  details?(event: Event, next: State): LogEntry['details'];
+  details?(event: Event, next: State, effects: readonly Effect[]): LogEntry['details'];
 }
 
 let lastId = 0;
@@ -83,7 +83,7 @@ export class Machine<State extends Tagged, Event extends Tagged, Effect extends 
       event: event.kind,
       to: this.#state.kind,
       effects: effects.map(({ kind }) => kind),
-      details: details?.(event, this.#state),
+      details: details?.(event, this.#state, effects),
     };
     // The round trip drops the undefined members, which JSON does not have.
     guarded(() => log(JSON.parse(JSON.stringify(entry))));

@@ -1,4 +1,7 @@
-/** V92. The app gets copies of a watch's data. A bound form may change them, which must hide no result. */
+/**
+ * The app gets copies of a result's data. A form that is bound to a result changes it in place, and the next result
+ * would then look like a repeat and be dropped (V92).
+ */
 import { isData } from '../../device/values/server-values.ts';
 
 /** @returns a function that copies JSON. An object that it has copied before gets the same copy. */

@@ -3,18 +3,24 @@ import { type GraphQLFormattedError, getOperationAST } from 'graphql';
 import type { LocalAnswer } from '../../device/engine-types.ts';
 import type { InspectedScope, InspectedWatch, Inspection } from '../api/inspection.ts';
 import type { ClientRequest } from '../api/requests.ts';
-import type { Session } from '../session/session.ts';
+import type { ReadSession } from './device.ts';
 
 const guide = 'See docs/clients/inspect.md.';
 
 const nameOf = ({ document, operationName }: ClientRequest): string | undefined =>
   getOperationAST(document, operationName)?.name?.value;
 
-/** The engine's messages are for a user who is offline, so their remedy is none for a developer. */
-function reasonsOf({ autoSync }: Session, request: ClientRequest, answer: LocalAnswer | undefined): readonly string[] {
+/** The engine's messages tell a user to go online. A developer gets the options that would mend the query instead. */
+function reasonsOf(
+  { autoSync }: ReadSession,
+  request: ClientRequest,
+  answer: LocalAnswer | undefined,
+): readonly string[] {
   if (answer?.kind !== 'uncovered') return [];
   const keeping = autoSync ? 'autoSync keeps its last value' : 'set autoSync to keep its last value';
-  const remedy = `${keeping}. The device runs a custom field that is in the option resolvers, and a generated query once its collection has access.read`;
+  const remedy =
+    `${keeping}. The device runs a custom field that is in the option resolvers, ` +
+    'and a generated query once its collection has access.read';
   const messages = answer.reasons ?? answer.offline.errors?.map(({ message }) => message) ?? [];
   const reasons = messages.map((message) => message.replace('try again online', remedy));
   const verdict = autoSync?.verdictOn(request) ?? 'synced';
@@ -23,9 +29,10 @@ function reasonsOf({ autoSync }: Session, request: ClientRequest, answer: LocalA
 }
 
 export const unreadableHint = (collection: string): string =>
-  `no read rule of ${collection} applies to this user, so it syncs as empty: sign in, or give the collection access.read`;
+  `no read rule of ${collection} applies to this user, so it syncs as empty: ` +
+  'sign in, or give the collection access.read';
 
-function scopesOf({ store: { copy } }: Session): readonly InspectedScope[] {
+function scopesOf({ store: { copy } }: ReadSession): readonly InspectedScope[] {
   const unreadable = copy.manifest?.manifest.unreadable ?? [];
   return copy.scopes.map(({ key, collection, where, orderBy, first, size, isDerived }) => ({
     collection,
@@ -39,7 +46,7 @@ function scopesOf({ store: { copy } }: Session): readonly InspectedScope[] {
   }));
 }
 
-export async function inspect(session: Session, requests: readonly ClientRequest[]): Promise<Inspection> {
+export async function inspect(session: ReadSession, requests: readonly ClientRequest[]): Promise<Inspection> {
   const watches: InspectedWatch[] = [];
   await session.store.settled();
   for (const request of requests) {
@@ -61,12 +68,12 @@ function warningAbout(request: ClientRequest, reasons: readonly string[], outcom
   return [`the ${request.kind} ${name} ${outcome} offline:`, ...reasons.map((one) => `- ${one}`), guide].join('\n');
 }
 
-/** Judges a query once its scopes have loaded. @returns undefined if the query works offline, or is invalid */
-export async function offlineWarning(session: Session, request: ClientRequest): Promise<string | undefined> {
-  const { autoSync, shown, connection } = session;
+/** Checks a query once its scopes have loaded. @returns undefined if the query works offline, or is invalid */
+export async function offlineWarning(session: ReadSession, request: ClientRequest): Promise<string | undefined> {
+  const { autoSync, shown, link } = session;
   const isLoaded = () =>
-    shown.engine !== undefined && !connection.status.get().loading && autoSync?.verdictOn(request) !== 'loading';
-  if (!(await session.until(isLoaded))) return undefined;
+    shown.engine !== undefined && !link.connection.status.get().loading && autoSync?.verdictOn(request) !== 'loading';
+  if (!(await link.until(isLoaded))) return undefined;
   await session.store.settled();
   const answer = await shown.query(request);
   if (answer.kind === 'answered' || answer.offline.errors?.[0]?.extensions?.code !== 'NOT_SYNCED') return undefined;
@@ -76,7 +83,8 @@ export async function offlineWarning(session: Session, request: ClientRequest): 
 
 export const unstorableWarning = (request: ClientRequest): string =>
   warningAbout(request, [
-    "the device cannot store the server's values, so they last only until a restart: return only documents that the user may read, select less, or update the server",
+    "the device cannot store the server's values, so they last only until a restart: " +
+      'return only documents that the user may read, select less, or update the server',
   ]);
 
 export function effectWarning(request: ClientRequest, errors: readonly GraphQLFormattedError[]): string {

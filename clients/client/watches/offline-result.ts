@@ -5,24 +5,32 @@ import type { ServerValues } from '../../device/values/server-values.ts';
 import { type ClientRequest, resultFrom } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import { withSchemaHint } from '../rows/shown-state.ts';
-import type { Session } from '../session/session.ts';
-
-/** V88. A write, or a cut during a load, may uncover a list that `autoSync` has had. That list must stay. */
-export const partialOffline = ({ autoSync }: Session, request: ClientRequest): LocalRequest['partial'] =>
-  request.allowsPartial || (autoSync?.partialOffline(request) ?? false);
+import type { ReadSession } from './device.ts';
+import type { Policy } from './policy.ts';
 
 /**
- * @param values those with which the engine has run the query
- * @param takesHoles whether the data may lack values or rows
+ * Which holes the device's rows may fill offline. Even without the option `partial`, a list that `autoSync` has had
+ * must stay on screen when a write or an interrupted load uncovers it (V88).
+ */
+export const partialOffline = (
+  { autoSync }: ReadSession,
+  request: ClientRequest,
+  policy: Policy,
+): LocalRequest['partial'] => policy.allowsPartial || (autoSync?.partialOffline(request) ?? false);
+
+/**
+ * Prefers the merged result, then the server's whole last answer, and then the device's error.
+ * @param values the server's values with which the engine has run the query
+ * @param acceptsHoles whether the data may lack values or rows
  */
 export function offlineResult(
   { merged, offline }: Uncovered,
   values: ServerValues | undefined,
-  takesHoles: boolean,
+  acceptsHoles: boolean,
 ): Result {
   const whole = values instanceof ServerAnswer && values.result.data ? values.result : undefined;
   const isWhole = merged?.unfilled.length === 0 && !merged.result.extensions?.partial;
-  const usable = takesHoles || isWhole ? merged?.result : undefined;
+  const usable = acceptsHoles || isWhole ? merged?.result : undefined;
   const standIn = whole ? { ...whole, extensions: { stale: true } } : withSchemaHint(offline);
   return resultFrom('device', usable ?? standIn);
 }

@@ -1,67 +1,85 @@
-/** The queries and watches of one user. */
-
-import { anySignal } from '../../connection/signals.ts';
+/** The queries and watches of one user. They work on the online link alone, until the user's session is attached. */
 import type { Store } from '../../connection/store.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { Log, Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
 import type { StorageState } from '../storage/transitions.ts';
-import { runFreshQuery, runFreshWatch } from './fresh-reads.ts';
-import type { ReadContext, Watch } from './reads.ts';
+import type { Device, Sources } from './device.ts';
+import { executeQuery } from './execute.ts';
+import { policyOf, type ReadDefaults } from './policy.ts';
+import { RunningWatch, type Watch } from './watch.ts';
 
 export interface QueriesOptions {
   readonly link: OnlineLink;
   readonly storage: Store<StorageState>;
   readonly log: Log | undefined;
-  readonly defaults: { readonly allowsPartial: boolean; readonly takesHoles: boolean };
+  readonly defaults: ReadDefaults;
 }
 
-export class Queries {
+export class Queries implements Sources {
+  readonly link: OnlineLink;
+  readonly storage: Store<StorageState>;
   /** The requests of the running watches. */
   readonly watched = new Set<ClientRequest>();
+  device: Device | undefined;
   readonly #options: QueriesOptions;
-  #device: ReadContext | undefined;
+  readonly #running = new Set<RunningWatch>();
+  /** The queries and watches under way, each with the end of its use of `autoSync` once there is a session. */
+  readonly #uses = new Map<ClientRequest, (() => void) | undefined>();
 
   constructor(options: QueriesOptions) {
+    const { link, storage } = options;
+    this.link = link;
+    this.storage = storage;
     this.#options = options;
+    let { kind } = storage.get();
+    const unsubscribe = storage.subscribe(() => {
+      // A failing storage reports each further failure, which changes nothing for a watch.
+      if (storage.get().kind === kind) return;
+      kind = storage.get().kind;
+      for (const watch of [...this.#running]) watch.sourcesChanged();
+    });
+    link.signal.addEventListener('abort', unsubscribe);
   }
 
   /** Is called once, when the user's session has opened. */
-  attach(device: ReadContext): void {
-    this.#device = device;
-    this.#options.link.checkWaiters();
+  attach(device: Device): void {
+    this.device = device;
+    for (const request of this.#uses.keys()) this.#use(request);
+    for (const watch of [...this.#running]) watch.attached(device);
+    this.link.checkWaiters();
   }
 
-  async run(request: ClientRequest): Promise<Result> {
-    if (this.#device === undefined) await this.#options.link.until(() => this.#device !== undefined);
-    const device = this.#device;
-    if (device === undefined) throw new Error('the client has closed');
-    const release = device.session.autoSync?.use(request);
-    return await runFreshQuery(device, this.#withDefaults(request)).finally(() => release?.());
+  run(request: ClientRequest): Promise<Result> {
+    // The same request may run twice at a time, so each run has its own copy as its key.
+    const own = { ...request };
+    this.#use(own);
+    return executeQuery(this, own, policyOf(own, this.#options.defaults)).finally(() => this.#release(own));
   }
 
   watch(watch: Watch, signal: AbortSignal): void {
-    const device = this.#device;
-    if (device === undefined) {
-      const attached = this.#options.link.until(() => this.#device !== undefined, anySignal([signal]));
-      void attached.then((isAttached) => isAttached && !signal.aborted && this.watch(watch, signal));
-      return;
-    }
-    const request = this.#withDefaults(watch.request);
-    const release = device.session.autoSync?.use(watch.request);
+    const { request } = watch;
+    const { defaults, log } = this.#options;
+    this.#use(request);
     this.watched.add(request);
-    device.kept?.wake();
+    this.device?.kept?.wake();
     signal.addEventListener('abort', () => {
+      this.#running.delete(running);
       this.watched.delete(request);
-      release?.();
-      device.kept?.wake();
+      this.#release(request);
+      this.device?.kept?.wake();
     });
-    runFreshWatch(device, { ...watch, request }, signal);
+    const running = new RunningWatch(this, watch, policyOf(request, defaults), log, signal);
+    this.#running.add(running);
+    running.start();
   }
 
-  #withDefaults(request: ClientRequest): ClientRequest {
-    const { defaults } = this.#options;
-    const allowsPartial = request.allowsPartial ?? defaults.allowsPartial;
-    return { ...request, allowsPartial, takesHoles: allowsPartial || defaults.takesHoles };
+  #use(request: ClientRequest): void {
+    this.#uses.set(request, this.device?.session.autoSync?.use(request));
+  }
+
+  #release(request: ClientRequest): void {
+    this.#uses.get(request)?.();
+    this.#uses.delete(request);
   }
 }

@@ -1,12 +1,17 @@
 /** In development, warns once of each query that would fail offline, and of each collection that syncs as empty. */
 import type { GraphQLFormattedError } from 'graphql';
 import type { ClientRequest } from '../api/requests.ts';
-import type { ChunkLoader, SecondChunk } from '../session/chunk-loader.ts';
-import type { Session } from '../session/session.ts';
+import type { ReadSession } from './device.ts';
+import type * as diagnostics from './diagnostics.ts';
 
-type Diagnostics = SecondChunk['diagnostics'];
+type Diagnostics = typeof diagnostics;
 
-/** An app that puts values into the text of its queries has any number of them. */
+/** The texts of the warnings come with the second chunk, because a page does not need them at its start. */
+interface DiagnosticsLoader {
+  load(): Promise<{ readonly diagnostics: Diagnostics }>;
+}
+
+/** An app that puts values into the text of its queries has any number of queries, so their set needs a limit. */
 const mostWarnings = 100;
 
 declare const process: { readonly env: { readonly NODE_ENV?: string } };
@@ -23,13 +28,13 @@ function isDevelopment(): boolean {
 const subjectOf = ({ body }: ClientRequest): string => `${body.operationName} ${body.query}`;
 
 export class Warnings {
-  readonly #session: Session;
-  readonly #chunk: ChunkLoader;
+  readonly #session: ReadSession;
+  readonly #chunk: DiagnosticsLoader;
   readonly #isOn = isDevelopment();
-  /** What has had its warning, or is being judged. */
+  /** The queries and collections that have had their warning, or are being checked. */
   readonly #subjects = new Set<string>();
 
-  constructor(session: Session, chunk: ChunkLoader) {
+  constructor(session: ReadSession, chunk: DiagnosticsLoader) {
     this.#chunk = chunk;
     this.#session = session;
   }
@@ -43,7 +48,7 @@ export class Warnings {
     void this.#warn(`values ${subjectOf(request)}`, ({ unstorableWarning }) => unstorableWarning(request));
   }
 
-  /** A53. Without a warning, the developer would not notice that the mutation shows no effect offline. */
+  /** Without a warning, the developer would not notice that the mutation shows no effect offline (A53). */
   mutationTried(request: ClientRequest, holes: readonly GraphQLFormattedError[]): void {
     const reasons = holes.filter(({ extensions }) => extensions?.option === 'deviceClaims');
     if (reasons.length > 0) void this.#warn(subjectOf(request), ({ effectWarning }) => effectWarning(request, reasons));
@@ -56,11 +61,11 @@ export class Warnings {
         void this.#warn(name, ({ unreadableHint }) => unreadableHint(name));
   }
 
-  async #warn(subject: string, judge: (loaded: Diagnostics) => string | Promise<string | undefined>): Promise<void> {
+  async #warn(subject: string, check: (loaded: Diagnostics) => string | Promise<string | undefined>): Promise<void> {
     if (!this.#isOn || this.#subjects.has(subject) || this.#subjects.size >= mostWarnings) return;
     this.#subjects.add(subject);
     const loaded = await this.#chunk.load().catch(() => undefined);
-    const warning = loaded && (await judge(loaded.diagnostics));
+    const warning = loaded && (await check(loaded.diagnostics));
     if (warning === undefined) this.#subjects.delete(subject);
     else console.warn(`Tideline: ${warning}`);
   }

@@ -151,6 +151,33 @@ describe('V83: a field that needs the server', () => {
     expect(lines.slice(1)).toEqual(['Bob Bob Ann (stale)', 'Bob Bob null NOT_SYNCED@messages.nodes.2.author (stale)']);
   });
 
+  it("does not take the server's null for the target of a reference that the user has set since", async () => {
+    const { openTab, device, put } = await openChat();
+    await put('messages', { _id: 'm4', chat: 'ours', n: 4 });
+    const { client } = await openTab({ sync });
+    const { lines } = await watch(client, authors);
+    device.goOffline();
+
+    await client.execute(edit('m4', 'author: "Cy"'));
+
+    await settled();
+    expect(lines).toEqual(['Ann Bob Ann null', 'Ann Bob Ann null NOT_SYNCED@messages.nodes.3.author (stale)']);
+  });
+
+  it.each([
+    ['nullable', '{ message(id: "m1") { text author { name } } }', 'one null NOT_SYNCED@message.author'],
+    ['non-null', '{ message(id: "m1") { text loud } }', 'one null NOT_SYNCED@message.loud'],
+    ['a list', '{ message(id: "m1") { text } people { nodes { name } } }', 'one null NOT_SYNCED@people'],
+    ['in a list', '{ messages(first: 1) { nodes { loud } } }', 'null NOT_SYNCED@messages.nodes.0.loud'],
+  ])('is never a silent null if it was never loaded and is %s', async (_, query, line) => {
+    const { openTab, device } = await openChat();
+    const { client } = await openTab({ sync, autoSync: true });
+    device.goOffline();
+
+    expect(lineOf(await client.execute(query))).toBe(line);
+    expect((await watch(client, query)).lines).toEqual([line]);
+  });
+
   it('leaves a list standing that an offline write uncovers', async () => {
     const { openTab, device } = await openChat();
     const { client } = await openTab({ sync: firstTwo });
