@@ -49,17 +49,17 @@ import { isFirstOfRun, showDeviceEvent, showFailure, showServerEvent, showShortE
 /** Ties at a window's edge, or a distant cursor, may need any number of further rows. The server then answers sooner. */
 const mostGrowths = 4;
 
+type DeviceEvent = EventOf<'deviceAnswered' | 'deviceLacks' | 'deviceScanning'>;
+
 export function transition(state: WatchState, event: WatchEvent, context: Context): WatchStep {
   if (state.kind === 'stopped') return step(state);
   switch (event.kind) {
     case 'started':
       return start(state);
     case 'deviceAnswered':
-      return deviceAnswered(state, event, context);
     case 'deviceLacks':
-      return deviceLacks(state, event, context);
     case 'deviceScanning':
-      return deviceScanning(state, context);
+      return deviceEvent(state, event, context);
     case 'growthEnded':
       return growthEnded(state, event, context);
     case 'rowsOverdue':
@@ -90,11 +90,17 @@ export function transition(state: WatchState, event: WatchEvent, context: Contex
 }
 
 function start(state: WatchState): WatchStep {
-  if (state.kind !== 'starting') return step(state);
+  if (state.kind !== 'starting' || state.device.kind !== 'off') return step(state);
   return state.storage === 'usable' ? runOnDevice(state, 'start') : askServer(state);
 }
 
 const askServer = (state: WatchState): WatchStep => step(enter(state, { kind: 'askingServer' }), { kind: 'askServer' });
+
+function deviceEvent(state: WatchState, event: DeviceEvent, context: Context): WatchStep {
+  if (state.device.kind === 'off') return step(state);
+  if (event.kind === 'deviceAnswered') return deviceAnswered(state, event, context);
+  return event.kind === 'deviceLacks' ? deviceLacks(state, event, context) : deviceScanning(state, context);
+}
 
 const covers = { kind: 'covers' } as const;
 

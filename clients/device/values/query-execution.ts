@@ -223,8 +223,9 @@ export class QueryExecution extends Execution {
   #isUnsentReference(parent: unknown, name: string, target: IdRead): boolean {
     if (!isTyped(parent) || !(parent.document instanceof WrittenRow)) return false;
     const { definition, document } = parent;
-    const key = referenceShownBy(definition.fields, name);
-    return key !== undefined && this.#reader.confirmed(document.collection, document.id)?.fields[key] !== target.id;
+    const key = storedKey(definition.fields, name);
+    if (rowOf(document).fields[key] !== target.id) return false;
+    return this.#reader.confirmed(document.collection, document.id)?.fields[key] !== target.id;
   }
 
   #partialValue(field: PlannedField, parent: unknown): unknown {
