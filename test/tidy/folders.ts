@@ -15,6 +15,8 @@ const hashing: readonly string[] = ['node:crypto'];
 /** For the folders inside the replica, which only the replica itself imports. Other folders use its interfaces. */
 const inside = { packages: nothing, seenBy: ['replica/'] };
 
+const deviceClient = { packages: ['graphql'], seenBy: ['clients/', 'testing/'] };
+
 /** All folders from the bottom up. A file belongs to the folder with the longest path that its own path begins with. */
 export const folders: readonly Folder[] = [
   { path: 'common/limits/', packages: nothing },
@@ -118,7 +120,23 @@ export const folders: readonly Folder[] = [
   { path: 'clients/sync/', seenBy: ['clients/sync/', 'clients/client/', 'clients/encryption/'] },
   { path: 'clients/files/', packages: ['@noble/hashes'], seenBy: ['clients/'] },
   { path: 'clients/react/', seenBy: nothing },
-  { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/', 'testing/'] },
+  { path: 'clients/client/api/', ...deviceClient },
+  { path: 'clients/client/machines/', ...deviceClient },
+  { path: 'clients/client/storage/', ...deviceClient },
+  { path: 'clients/client/tabs/', ...deviceClient },
+  { path: 'clients/client/link/', ...deviceClient },
+  { path: 'clients/client/queue/', ...deviceClient },
+  { path: 'clients/client/rows/', ...deviceClient },
+  { path: 'clients/client/seen/', ...deviceClient },
+  { path: 'clients/client/files/', ...deviceClient },
+  { path: 'clients/client/lost/', ...deviceClient },
+  { path: 'clients/client/users/', ...deviceClient },
+  { path: 'clients/client/auto-sync/', ...deviceClient },
+  { path: 'clients/client/values/', ...deviceClient },
+  { path: 'clients/client/watches/', ...deviceClient },
+  { path: 'clients/client/mutations/', ...deviceClient },
+  { path: 'clients/client/session/', ...deviceClient },
+  { path: 'clients/client/', ...deviceClient },
   { path: 'clients/libraries/', packages: ['graphql'], seenBy: ['clients/'] },
   { path: 'clients/encryption/', seenBy: nothing },
   { path: 'clients/apollo/', seenBy: ['clients/next/'] },

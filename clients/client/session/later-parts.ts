@@ -1,4 +1,4 @@
-/** V98. The parts of a session that come with the second chunk, and what stands in for them until then. */
+/** The parts of a session that come with the second chunk, and what stands in for them until then (V98). */
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
 import { RequestError, raise, temporaryErrors } from '../../connection/request-error.ts';
 import { sleep } from '../../connection/retry-after.ts';
