@@ -14,7 +14,14 @@ const namePrefix = 'tideline ';
 /** How browsers say that a connection is gone. */
 const closedErrors: ReadonlySet<unknown> = new Set(['AbortError', 'InvalidStateError', 'UnknownError']);
 
-export const hasIndexedDb = (): boolean => typeof indexedDB !== 'undefined' && indexedDB !== null;
+export function hasIndexedDb(): boolean {
+  try {
+    return typeof indexedDB !== 'undefined' && indexedDB !== null;
+  } catch {
+    // With blocked site data, even reading the global throws. A transaction then reports that cause.
+    return true;
+  }
+}
 
 export const noIndexedDb = (): StorageError => new StorageError('it has no IndexedDB: leave out the option offline');
 

@@ -109,8 +109,9 @@ export async function sendDirect(link: OnlineLink, body: object, call: Call, tri
  * @param cause why the storage is unusable @throws {StorageError} the device is offline, and nothing was sent
  */
 export async function sendFromMemory(link: OnlineLink, body: object, call: Call, cause: unknown): Promise<Result> {
-  const mayBeOnline = link.connection.status.get().isConnected || (await isOnline(link));
-  if (!mayBeOnline || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
+  // The status notices a lost network only later. Without the probe, a user who has just gone offline would be told
+  // that the outcome is unknown, and could not safely try again.
+  if (!(await isOnline(link)) || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
   const idempotencyKey = idempotencyKeyOf(keysOf(call));
   const keyed = (json: object) => ({ ...json, extensions: { ...Reflect.get(json, 'extensions'), idempotencyKey } });
   let attempts = 0;

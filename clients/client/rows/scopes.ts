@@ -80,6 +80,8 @@ export class WantedScopes {
   isLoaded = false;
   readonly #storage: DeviceStorage;
   #added: readonly ScopeName[] = [];
+  /** By the name of its rows, each scope that the app has added or evicted while the storage failed. */
+  readonly #unsaved = new Map<ScopeName, ScopeName | 'evicted'>();
   readonly #sizes = new Map<ScopeName, number>();
   /** The scopes that this tab was the first to add, until their first refusal. */
   readonly #new = new Set<ScopeName>();
@@ -109,7 +111,7 @@ export class WantedScopes {
 
   /** @throws {StorageError} */
   async load(): Promise<void> {
-    this.#added = addedIn(await this.#storage.read(addedKey));
+    this.#added = this.#withUnsaved(addedIn(await this.#storage.read(addedKey)));
     this.#loaded();
   }
 
@@ -135,25 +137,33 @@ export class WantedScopes {
     return names;
   }
 
-  /** @throws {StorageError} and then the change holds only in memory */
+  /** @throws {StorageError} and then the change holds in memory, until the next `save` */
   set(name: ScopeName, isAdded: boolean): Promise<void> {
     const rows = withoutFiles(name);
     const isSameScope = (other: ScopeName) => withoutFiles(other) === rows;
     if (isAdded && !this.#added.some(isSameScope)) this.#new.add(rows);
-    return this.save((names) => {
-      if (!isAdded) return names.filter((other) => !isSameScope(other));
-      return names.some(isSameScope) ? names.map((other) => (isSameScope(other) ? name : other)) : [...names, name];
-    });
+    this.#unsaved.set(rows, isAdded ? name : 'evicted');
+    return this.save();
   }
 
-  /** @throws {StorageError} */
-  async save(changed = (names: readonly ScopeName[]) => names): Promise<void> {
-    this.#added = changed(this.#added);
+  /** Call it in a task of the store, so that no change comes between. @throws {StorageError} */
+  async save(): Promise<void> {
+    this.#added = this.#withUnsaved(this.#added);
     await this.#storage.update([addedKey], (found) => {
-      this.#added = changed(found.has(addedKey) ? addedIn(found) : this.#added);
+      this.#added = this.#withUnsaved(found.has(addedKey) ? addedIn(found) : this.#added);
       this.#loaded();
       return new Map([[addedKey, this.#added]]);
     });
+    this.#unsaved.clear();
+  }
+
+  get isSaved(): boolean {
+    return this.#unsaved.size === 0;
+  }
+
+  #withUnsaved(names: readonly ScopeName[]): readonly ScopeName[] {
+    const byRows = new Map([...names.map((name) => [withoutFiles(name), name] as const), ...this.#unsaved]);
+    return [...byRows.values()].filter((name) => name !== 'evicted');
   }
 
   #loaded(): void {

@@ -1,7 +1,7 @@
 /** The parts of a session that come with the second chunk, and what stands in for them until then (V98). */
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
 import { RequestError, raise, temporaryErrors } from '../../connection/request-error.ts';
-import { sleep } from '../../connection/retry-after.ts';
+import { Retry } from '../../connection/retry.ts';
 import { isJudged } from '../../outbox/outbox-write.ts';
 import type { SessionFiles } from '../files/session-files.ts';
 import { fileIdsOf } from '../queue/operation-queue.ts';
@@ -9,16 +9,15 @@ import type { ChunkLoader } from './chunk-loader.ts';
 import type { Parts, PartsOptions } from './second-chunk.ts';
 import type { Session } from './session.ts';
 
-const retryMilliseconds = 3_000;
-
 const ended = temporaryErrors('NOT_SYNCED', 'the client is closed, or its user has changed: try again');
 
 export class LaterParts {
-  /** Is set in a task of the session's store. */
+  /** Is set in a task of the session's store, so that the parts miss no change of rows. */
   present: Parts | undefined;
   readonly #session: Session;
   readonly #chunk: ChunkLoader;
   readonly #options: PartsOptions;
+  readonly #retry: Retry;
   /** The keys of the unsent operations that name files. */
   readonly #withFiles = new Set<string>();
 
@@ -28,6 +27,7 @@ export class LaterParts {
     this.#session = session;
     this.#chunk = chunk;
     this.#options = options;
+    this.#retry = new Retry(() => this.#try(), { firstMilliseconds: 3_000, signal: session.signal });
     queue.uploads = { isAside: () => this.hasUnsentFiles, join: async () => false, mend: async () => false };
     queue.store.subscribe((changes) => {
       for (const [key, write] of changes)
@@ -42,7 +42,7 @@ export class LaterParts {
 
   /** Opens the parts as soon as their code is here. It does not wait for the network. */
   async open(): Promise<void> {
-    const opened = this.#keepTrying();
+    const opened = this.#try();
     if (this.#chunk.loaded) await opened;
   }
 
@@ -51,7 +51,8 @@ export class LaterParts {
     if (this.present) return this.present;
     const { engineExtension, openParts } = await this.#chunk.load();
     const { shown, store } = this.#session;
-    // At once, or a waiting watch would show an error. The running task may be making another engine.
+    // The engine is extended at once, or a waiting watch would show an error. It is extended again in the task,
+    // because the task that is running now may replace it.
     shown.engine?.extend(engineExtension);
     await store.inTurn(async () => {
       shown.engine?.extend(engineExtension);
@@ -72,12 +73,10 @@ export class LaterParts {
     return id === undefined ? undefined : (await this.get()).files;
   }
 
-  async #keepTrying(): Promise<void> {
-    const session = this.#session;
-    while (this.present === undefined && !session.signal.aborted)
-      await this.get().catch(async (error: RequestError) => {
-        session.sync.codeFailed(error);
-        await sleep(performance.now() + retryMilliseconds, session.signal);
-      });
+  async #try(): Promise<void> {
+    await this.get().catch((error: RequestError) => {
+      this.#session.sync.codeFailed(error);
+      this.#retry.schedule();
+    });
   }
 }

@@ -243,8 +243,10 @@ export class Session {
     if (!this.#tabs.isLeader) await this.#tabs.claim();
   }
 
-  /** Resolves once the rows have caught up with the server, after the storage was unavailable. */
+  /** After the storage was unavailable: stores what it has missed, and resolves once the rows have caught up. */
   async resume(signal: AbortSignal): Promise<void> {
+    const { scopes } = this.sync;
+    await Promise.all([scopes.isSaved || this.store.inTurn(() => scopes.save()), this.autoSync?.saved()]);
     // Several tabs may lead now, since none could read or write who does. A new claim lets the storage decide.
     if (this.#tabs.isLeader) await this.#tabs.claim();
     await this.catchUps.run(this.link.token ?? this.shown.basedOn, signal);

@@ -52,11 +52,13 @@ export function transition(state: StorageState, event: StorageEvent): StorageSte
 }
 
 function respond(state: RespondingState, event: StorageEvent): StorageStep<RespondingState> {
-  if (state.kind === 'unlocking' || state.kind === 'locked') {
-    if (event.kind === 'keyRefused') return step({ kind: 'locked', error: event.error });
-    const isLate = state.kind === 'unlocking' && state.isLate;
-    return step(event.kind === 'unlocked' ? { kind: 'opening', isLate } : state);
-  }
+  if (state.kind !== 'unlocking' && state.kind !== 'locked') return afterUnlock(state, event);
+  if (event.kind === 'keyRefused') return step({ kind: 'locked', error: event.error });
+  const isLate = state.kind === 'unlocking' && state.isLate;
+  return step(event.kind === 'unlocked' ? { kind: 'opening', isLate } : state);
+}
+
+function afterUnlock(state: RespondingState, event: StorageEvent): StorageStep<RespondingState> {
   switch (event.kind) {
     case 'failed':
       return step({ kind: 'failing', error: event.error });

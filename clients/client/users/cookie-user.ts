@@ -28,6 +28,7 @@ export class CookieUser implements CookieFollower {
   #question = new AbortController();
   /** Is set by any response of a server that takes cookies. A failed question is then repeated. */
   #mustLearn = false;
+  readonly #storeAgain = new Retry(() => this.#connection && this.#storeUse(), { firstMilliseconds: 2_000 });
   readonly #retry = new Retry(() => this.#askAside(), { firstMilliseconds: lineLimits.cookieRetryMilliseconds });
   /**
    * Is set once the server is known to take cookies. The tabs tell each other of a new user, because a sign-out may
@@ -104,6 +105,7 @@ export class CookieUser implements CookieFollower {
   #stop(): void {
     this.#connection = undefined;
     this.#retry.cancel();
+    this.#storeAgain.cancel();
     this.#question.abort();
   }
 
@@ -134,9 +136,10 @@ export class CookieUser implements CookieFollower {
     return last;
   }
 
+  /** Without this entry, a page that starts offline would take its user for a visitor. */
   async #storeUse(): Promise<void> {
     const stored = this.#storage.update([], () => new Map([[cookiesKey, true]]));
-    await this.#monitor.unlessHanging(stored).catch(ignore);
+    await this.#monitor.unlessHanging(stored.catch(() => this.#storeAgain.schedule()));
   }
 
   /** Resolves after a limited time. An answer that comes later is still taken. */

@@ -71,14 +71,15 @@ export class HandBack {
     const { user } = this.#session;
     const waiting = new Set<string>();
     let end: () => void = ignore;
+    const note = (key: string, write: OutboxWrite | undefined) => {
+      waiting.delete(key);
+      if (write?.formerUser !== user) return;
+      if (!isJudged(write)) waiting.add(key);
+      if (write.state === 'refused' && !isCancelled(write)) this.#refused.set(key, write);
+    };
     await this.#visitorWrites.load();
     this.#visitorWrites.subscribe((changes) => {
-      for (const [key, write] of changes) {
-        waiting.delete(key);
-        if (write?.formerUser !== user) continue;
-        if (!isJudged(write)) waiting.add(key);
-        if (write.state === 'refused' && !isCancelled(write)) this.#refused.set(key, write);
-      }
+      for (const [key, write] of changes) note(key, write);
       if (this.#refused.size > 0) this.#inTurn(() => this.#takeRefused());
       if (waiting.size === 0) end();
     });

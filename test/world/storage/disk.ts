@@ -48,6 +48,8 @@ function promiseWithResolve(): PromiseWithResolve {
 export class Disk {
   /** A test may read or replace it. Faults and delays apply only to the pages. */
   contents: DeviceStorage = memoryStorage();
+  /** How many calls the pages have made. */
+  callCount = 0;
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   /** Oldest first. A call stays until it has taken effect. */
@@ -103,6 +105,7 @@ export class Disk {
   }
 
   #enqueue<Result>(page: BrowserPage, call: () => Promise<Result>): Promise<Result> {
+    this.callCount += 1;
     const attempt = async () => {
       const failure = this.#failureOf(page);
       if (failure?.fault !== 'is blocked' && failure?.fault !== 'is lost') return await call();

@@ -114,8 +114,10 @@ describe.each(storageFaults)('a storage that %s', (fault) => {
     await world.pass(15_000);
     const claims = () => follower.trace.filter(({ event }) => event === 'claim').length;
     const claimsBefore = claims();
+    const callsBefore = device.disk.callCount;
     await world.pass(60_000);
 
+    expect(device.disk.callCount - callsBefore).toBeLessThan(400);
     expect(follower.shown.at(-1)?.texts).toEqual(['meanwhile by ann', 'of ann']);
     expect(follower.client.status.get()).toMatchObject({ storage: 'unavailable', error: { code: 'STORAGE_FAILED' } });
     expect(claims()).toBe(claimsBefore);
@@ -135,6 +137,25 @@ describe.each(storageFaults)('a storage that %s', (fault) => {
     expect(shown.at(-1)?.texts).toEqual(['of bob']);
     await world.within(1_000, client.close());
   });
+});
+
+it.each(['is full', 'is blocked'] as const)('keeps a scope that the app adds while the storage %s', async (fault) => {
+  await using world = await World.open();
+  const { openTab, device } = await open(world);
+  const first = openTab({ autoSync: false });
+  await first.client.synced();
+
+  device.disk.fail(fault);
+  first.client.sync({ collection: 'notes' });
+  await world.pass(5_000);
+  device.disk.heal();
+  await world.pass(10_000);
+  first.kill();
+  device.goOffline();
+  const { shown } = openTab({ autoSync: false });
+  await world.pass(10_000);
+
+  expect(shown.at(-1)).toEqual({ texts: ['of ann'], source: 'device' });
 });
 
 it("sends a healthy tab's queued mutations when only the leader's storage is lost", async () => {

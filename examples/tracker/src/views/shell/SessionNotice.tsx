@@ -9,7 +9,7 @@ const reasons: Readonly<Record<string, string>> = {
   STORE_UNAVAILABLE:
     'The server cannot save some of your changes right now. They stay in this browser, and are sent later.',
   STORAGE_FAILED:
-    'This browser cannot store data, perhaps because it is full. Until it can, you can work only online.',
+    'This browser cannot store your changes, perhaps because it is full. Until it can, you can work only online.',
 };
 
 /** Says why the page waits, if the network is not the reason. People can go on working meanwhile. */
