@@ -1,5 +1,5 @@
 /** A user's device: a browser with a clock, a disk and a line. Each tab runs its own copy of the real client. */
-import type { Client, ClientOptions } from '../../clients/client/api/types.ts';
+import type { Client, ClientOptions, Log } from '../../clients/client/api/types.ts';
 import type { DeviceStorage } from '../../clients/storage/storage.ts';
 import type { Destination, Line } from './network/line.ts';
 import { Browser } from './platform/browser.ts';
@@ -88,6 +88,17 @@ export class Device extends Browser {
       freeze: () => page.process.freeze(),
       resume: () => page.process.resume(),
     };
+  }
+
+  /** The transitions of the client's state machines go into the world's trace. */
+  openTracedTab(options: Partial<ClientOptions>): Tab {
+    const name = `${this.name}.${this.#tabs + 1}`;
+    const log: Log = ({ machine, id, from, event, to, effects, details }) =>
+      this.#world.trace.add(
+        name,
+        () => `${machine} ${id}: ${from}, ${event} -> ${to} [${effects}] ${JSON.stringify(details) ?? ''}`,
+      );
+    return this.openTab({ log, ...options });
   }
 
   /** Cuts the line, and tells the pages. */

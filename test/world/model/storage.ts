@@ -31,6 +31,13 @@ export function* judgeCurrency(watch: string, shown: Receipts | undefined, commi
   if (missing.length > 0) yield { kind: 'outdated watch', text: `${watch} lacks the writes ${missing}` };
 }
 
+/** A read may fail with these codes while the device is offline. A check demands data once the network works. */
+export const passingCodesOf = (isOutage: boolean): readonly string[] => [
+  'NOT_SYNCED',
+  'REPLICA_BEHIND',
+  ...(isOutage ? ['STORAGE_FAILED'] : []),
+];
+
 export interface ReportedError {
   readonly message: string;
   readonly extensions?: { readonly code?: unknown } | undefined;

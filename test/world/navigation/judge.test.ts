@@ -58,6 +58,15 @@ it.each([
 });
 
 it.each([
+  [true, []],
+  [false, ['failed read']],
+])('judges a read that fails for the storage, if it is %s that there is an outage', (isOutage, faults) => {
+  const result = { ...notSynced, errors: [{ message: 'is full', extensions: { code: 'STORAGE_FAILED' } }] };
+
+  expect(faultsOf((judge) => judge.addAnswer({ screen, result }, isOutage))).toEqual(faults);
+});
+
+it.each([
   ['device', []],
   ['server', ['storage stays away']],
 ] as const)('judges a screen at rest that the %s answers', (source, faults) => {

@@ -2,6 +2,7 @@
 import type { AutoSyncBudget, Result } from '../../../clients/client/api/types.ts';
 import type { Entries } from '../../../clients/storage/storage.ts';
 import type { Fault, Outcome } from '../model/journal.ts';
+import { passingCodesOf } from '../model/storage.ts';
 
 export interface Answer {
   readonly screen: string;
@@ -12,8 +13,6 @@ export interface Answer {
 
 /** By screen, the server's data at one version. */
 export type Version = ReadonlyMap<string, unknown>;
-
-const passingCodes = ['NOT_SYNCED', 'REPLICA_BEHIND'];
 
 const isMarked = ({ errors, extensions }: Result) => Boolean(errors || extensions.stale || extensions.partial);
 
@@ -58,7 +57,8 @@ export class Judge {
     this.#hasOwnWrites = true;
   }
 
-  addAnswer({ screen, result, allowsPartial }: Answer): void {
+  addAnswer({ screen, result, allowsPartial }: Answer, isOutage = false): void {
+    const passingCodes = passingCodesOf(isOutage);
     if (result.errors?.some(({ extensions }) => !passingCodes.includes(String(extensions?.code))))
       this.fault('failed read', `${screen} gets ${textOf(result.errors)}`);
     if (this.#hasOwnWrites || result.errors) return;

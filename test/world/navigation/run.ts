@@ -52,6 +52,8 @@ async function checkStorage(stage: Stage, number: number): Promise<void> {
     judge.fault('no verdict', `write ${number} is ${user.writes.get(number)}, on a working network`);
   judge.addVersion(await versionOf(stage));
   expectCurrent(stage);
+  const screen = user.visitedInOutage.at(-1);
+  if (screen) judge.expectCurrent(await world.within(patienceMilliseconds, user.read(screen)));
 }
 
 /** A `preload` that resolves is a promise, even if the device loses its tabs and its network in the next moment. */

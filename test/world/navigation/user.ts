@@ -198,7 +198,7 @@ export class User {
   }
 
   #openTab(): AppTab {
-    const tab = this.device.openTab({ autoSync: this.#budget, resolvers });
+    const tab = this.device.openTracedTab({ autoSync: this.#budget, resolvers });
     this.outages.follow(tab);
     return { ...tab, unanswered: new Set() };
   }
@@ -219,6 +219,6 @@ export class User {
     const shown = messagesIn(answer.result.data);
     if (shown.length > 0) this.#shownMessages = shown;
     World.present.trace.add('user', () => `* ${answer.screen} gets ${JSON.stringify(answer.result)}`);
-    this.#judge.addAnswer(answer);
+    this.#judge.addAnswer(answer, this.outages.isOn);
   }
 }

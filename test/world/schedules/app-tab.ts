@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Client, ClientOptions, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
 import { collectionOf, idOf, type Name, type Screen, type Sight, type View, type Write } from '../model/journal.ts';
+import { passingCodesOf } from '../model/storage.ts';
 import type { Outages } from '../storage/outages.ts';
 import { resolvers } from './clinic.ts';
 import { queryOfShelves } from './library.ts';
@@ -94,7 +95,7 @@ export class AppTab {
     outages: Outages,
   ) {
     this.name = `a tab of ${device.name}`;
-    this.tab = device.openTab(optionsOf(budget));
+    this.tab = device.openTracedTab(optionsOf(budget));
     this.#device = device;
     this.#budget = budget;
     this.client = this.tab.client;
@@ -198,7 +199,8 @@ export class AppTab {
   #report(name: string, { data, errors, extensions }: Result): void {
     const { source, stale, partial } = extensions;
     const reader = `${this.name} (${name}, from the ${source})`;
-    if (errors?.some(({ extensions }) => !['NOT_SYNCED', 'REPLICA_BEHIND'].includes(String(extensions?.code))))
+    const passingCodes = passingCodesOf(this.#outages.isOn);
+    if (errors?.some(({ extensions }) => !passingCodes.includes(String(extensions?.code))))
       this.#recorder.fault('failed read', `${reader} gets ${JSON.stringify(errors)}`);
     if (!data || errors) this.#outdate(name);
     else if (name === 'shelves') this.#recorder.shelves(data, reader, this.#shelves?.count ?? 0);
