@@ -8,7 +8,7 @@ import { withKnownValues, withoutRowErrors } from '../libraries/holes.ts';
 import { Page, type Request } from '../libraries/page.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
-import { type CacheKind, cacheBefore } from './caches.ts';
+import { betweenUsers, type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
 import { keepAddedRows } from './open-lists.ts';
 import { requestOf, resultOf } from './operations.ts';
@@ -218,8 +218,7 @@ export class Queries {
    * @param data null empties mounted hooks, too
    */
   #withdraw(query: Query, data?: null): void {
-    // The hooks of React take `fetching` from the result.
-    const blank = { ...resultOf(query.operation, { data }), stale: true, fetching: true };
+    const blank = { ...resultOf(query.operation, { data }), stale: true, fetching: true, extensions: betweenUsers };
     this.#send(query, blank, () => true);
   }
 

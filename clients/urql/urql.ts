@@ -7,7 +7,7 @@ import { headerCheck } from '../libraries/headers.ts';
 import { asSuccess, withMissingAsHoles } from '../libraries/holes.ts';
 import { sourceFor } from '../libraries/uploads.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
-import { onCacheHit } from './caches.ts';
+import { onCacheHit, showFetchingBetweenUsers } from './caches.ts';
 import { headersOf, requestOf, resultOf } from './operations.ts';
 import { Queries } from './queries.ts';
 
@@ -26,6 +26,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     const results = makeSubject<OperationResult>();
     const queries = new Queries(client, urql, results.next);
     const stopsByKey = new Map<number, () => void>();
+    showFetchingBetweenUsers(urql);
     onCacheHit(
       urql,
       (key) => queries.isMounted(key),

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { fetchOver } from '../../../server/http/fetch.ts';
 
 export const fetchThrough =
-  (connect: (port: number) => Duplex, jar?: { readonly cookie: string | undefined }) =>
+  (connect: (port: number) => Duplex, jar?: { cookie: string | undefined }) =>
   async (input: string | URL | Request, init?: RequestInit): Promise<Response> => {
     // A request with a signal would stay in memory until the garbage collector has run twice.
     const request = new Request(input, { ...init, signal: null });
@@ -20,6 +20,9 @@ export const fetchThrough =
       const parts = { method, headers, body, duplex: 'half' };
       const sent = new Request(url, parts);
       const response = await fetchOver(connect(Number(new URL(url).port)), sent, signal);
+      // The jar holds one cookie, and ignores its attributes.
+      const [cookie] = response.headers.getSetCookie();
+      if (jar && cookie) jar.cookie = cookie.split(';')[0];
       return Object.defineProperty(decoded(response, signal), 'url', { value: url });
     } catch (cause) {
       throw failureOf(cause, signal);

@@ -13,7 +13,16 @@ import { ApolloProvider, useQuery, useSuspenseQuery } from '@apollo/client/react
 import { relayStylePagination } from '@apollo/client/utilities';
 import { createElement, startTransition } from 'react';
 import { connectApollo, tidelineLink } from '../../../../clients/apollo/apollo.ts';
-import { type Mutation, type Row, type Setup, startApp, useShown, type ViewProps } from './app.ts';
+import {
+  headersOf,
+  type Mutation,
+  type Row,
+  type Setup,
+  signInText,
+  startApp,
+  useShown,
+  type ViewProps,
+} from './app.ts';
 
 type Edge = { readonly __typename?: string; readonly node: Row };
 
@@ -33,6 +42,9 @@ const order = 'orderBy: [{ rank: DESC }]';
 const list: Query = gql(`query List { messages(${order}, where: { rank: { gt: 0 } }) { ${edges} } }`);
 const loud: Query = gql(
   `query Loud { messages(${order}, where: { rank: { gt: -1 } }) { edges { node { ${fields} loud } } } }`,
+);
+const quoted: Query = gql(
+  `query Quoted { messages(${order}, where: { rank: { gt: -3 } }) { edges { node { ${fields} quote } } } }`,
 );
 const one: Query = gql(`query One($id: ID!) { message(id: $id) { ${fields} loud } }`);
 const byPolicy: Query = gql(`query ByPolicy($after: String) {
@@ -70,17 +82,19 @@ const append = (former: Data, { fetchMoreResult: { messages } }: { readonly fetc
 /** @param next the variables of the next page */
 function useRows(query: Query, props: ViewProps, next?: (data: Data) => Record<string, unknown>) {
   const variables = query === one ? { id: props.id } : {};
-  const { data, error, refetch, fetchMore } = useQuery(query, { variables, ...policyOf(props) });
+  const { data, error, loading, refetch, fetchMore } = useQuery(query, { variables, ...policyOf(props) });
   const updateQuery = query === byPolicy && props.policy !== 'no-cache' ? undefined : append;
   const hasMore = data && data.messages?.pageInfo?.hasNextPage !== false;
   const more = () => hasMore && fetchMore({ variables: next?.(data), updateQuery });
-  return useShown(props.name, { rows: rowsOf(data), error, refetch: () => refetch(), more });
+  const isVoid = !data && !loading && !error;
+  return useShown(props.name, { rows: rowsOf(data), error, isVoid, refetch: () => refetch(), more });
 }
 
 function Suspending(props: ViewProps) {
   const { data, refetch } = useSuspenseQuery(list, { ...policyOf(props), queryKey: props.visit });
   return useShown(props.name, {
     rows: rowsOf(data),
+    isVoid: !data?.messages,
     refetch: () => startTransition(() => void Promise.allSettled([refetch()])),
   });
 }
@@ -88,6 +102,7 @@ function Suspending(props: ViewProps) {
 const views = {
   list: (props: ViewProps) => useRows(list, props),
   loud: (props: ViewProps) => useRows(loud, props),
+  quoted: (props: ViewProps) => useRows(quoted, props),
   one: (props: ViewProps) => useRows(one, props),
   suspending: Suspending,
   byPolicy: (props: ViewProps) => useRows(byPolicy, props, (data) => ({ after: data.messages?.pageInfo?.endCursor })),
@@ -125,7 +140,7 @@ function newCache(): InMemoryCache {
 class OwnClient extends ApolloClient {}
 
 export function start({ client, url, token }: Setup) {
-  const auth = setContext(async () => ({ headers: { authorization: `Bearer ${token}` } }));
+  const auth = setContext(async () => ({ headers: headersOf({ token }) }));
   const link = ApolloLink.from([auth, client ? tidelineLink(client) : new HttpLink({ uri: url })]);
   const apollo = new OwnClient({ link, cache: newCache(), devtools: { enabled: false } });
   if (client) connectApollo(client, apollo);
@@ -135,6 +150,7 @@ export function start({ client, url, token }: Setup) {
       const props = { client: apollo, children };
       return createElement(ApolloProvider, props);
     },
+    signIn: (person) => apollo.mutate({ mutation: gql(signInText), variables: { person } }),
     mutate(mutation) {
       const { action, id, rank, message, context } = mutation;
       return apollo.mutate<{ done: Data }>({

@@ -1,5 +1,5 @@
 import { describeDifferences } from './differential.ts';
-import { pagingStory, returningStory, shoutingStory, storyOf } from './story.ts';
+import { pagingStory, returningStory, shoutingStory, storyOf, troubleStories } from './story.ts';
 
 const packages = { '3.14': 'apollo-client-3', '4.0': 'apollo-client-4', newest: '@apollo/client' };
 
@@ -10,6 +10,7 @@ for (const [version, name] of Object.entries(packages)) {
     shapesByView: {
       list: 'list',
       loud: 'list',
+      quoted: 'list',
       one: 'one',
       suspending: 'list',
       byPolicy: 'pages',
@@ -26,6 +27,7 @@ for (const [version, name] of Object.entries(packages)) {
         'mount loud network-only, cut, refetch loud, own vote 10',
       ),
       'W61: views that come back': returningStory('cache-first'),
+      ...(version !== '4.0' && troubleStories('cache-first')),
     },
     policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only', 'no-cache'],
   });

@@ -17,12 +17,16 @@ export interface Row {
   readonly rank: number;
   readonly votes: number;
   readonly loud?: string | null | undefined;
+  /** Non-null in the schema. */
+  readonly quote?: string | null | undefined;
 }
 
 /** What a view shows. It has no rows while it loads. */
 export interface Frame {
   readonly rows?: readonly Row[] | undefined;
   readonly error?: string | undefined;
+  /** The library has given the view no data, no error and no sign of loading. A component would throw. */
+  readonly isVoid?: boolean | undefined;
 }
 
 export interface ViewProps {
@@ -38,7 +42,8 @@ export interface Setup {
   /** Undefined for the plain library, which uses `url` and `token`. */
   readonly client: OperationClient | undefined;
   readonly url: string;
-  readonly token: string;
+  /** Undefined for a visitor, and for an app with cookies. */
+  token(): string | undefined;
   readonly options: unknown;
 }
 
@@ -58,14 +63,24 @@ interface Library {
   provide(children: ReactNode): ReactNode;
   /** Rejects with the library's error. */
   mutate(mutation: Mutation): Promise<unknown>;
+  /** Runs the mutation that sets the cookie. */
+  signIn(person: string): Promise<unknown>;
 }
 
 interface Shown {
   readonly rows?: readonly Row[] | undefined;
   readonly error?: unknown;
+  readonly isVoid?: boolean;
   refetch?(): unknown;
   more?(): unknown;
 }
+
+export function headersOf({ token }: Pick<Setup, 'token'>): Record<string, string> {
+  const given = token();
+  return given === undefined ? {} : { authorization: `Bearer ${given}` };
+}
+
+export const signInText = 'mutation AppSignInMutation($person: String!) { signIn(person: $person) }';
 
 const shownByView = new Map<string, Shown>();
 const framesByView = new Map<string, Frame[]>();
@@ -79,10 +94,10 @@ function codeOf(error: unknown): string | undefined {
 
 /** Each view ends with this call. */
 export function useShown(name: string, shown: Shown): null {
-  const rows = shown.rows?.map(({ rank, votes, loud }) => ({ rank, votes, loud }));
+  const rows = shown.rows?.map(({ rank, votes, loud, quote }) => ({ rank, votes, loud, quote }));
   useLayoutEffect(() => {
     shownByView.set(name, shown);
-    framesByView.get(name)?.push({ rows, error: codeOf(shown.error) });
+    framesByView.get(name)?.push({ rows, error: codeOf(shown.error), isVoid: shown.isVoid });
   });
   return null;
 }
@@ -107,7 +122,7 @@ export function container(): Element {
   return element as Element;
 }
 
-export function startApp({ views, provide, mutate, isStrict = true }: Library) {
+export function startApp({ views, provide, mutate, signIn, isStrict = true }: Library) {
   const root = createRoot(container(), { onCaughtError() {} });
   const elementsByView = new Map<string, ReactNode>();
   const render = () =>
@@ -129,6 +144,8 @@ export function startApp({ views, provide, mutate, isStrict = true }: Library) {
     /** The view shows the error of a failed action. */
     act: (name: string, action: 'refetch' | 'more') => void Promise.allSettled([shownByView.get(name)?.[action]?.()]),
     mutate: (mutation: Mutation) => mutate(mutation).then(() => undefined, codeOf),
+    signIn,
+    refetchAll: () => void Promise.allSettled([...shownByView.values()].map((shown) => shown.refetch?.())),
     /** What each view showed at the last call, and all that it has shown since. */
     takeFrames(): Map<string, readonly Frame[]> {
       const taken = new Map(framesByView);

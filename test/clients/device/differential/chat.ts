@@ -1,4 +1,6 @@
 /** The backend of the stories: messages that the members of their chat may read and write. */
+
+import type { ServerResponse } from 'node:http';
 import {
   claim,
   collection,
@@ -14,51 +16,65 @@ import { adminSecret, jwtSecret } from '../../../server/identity/tokens.ts';
 import type { Site } from '../../../world/site.ts';
 import type { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
-import { firstRanks, type Write } from './story.ts';
+import { bobsRank, firstRanks, type Write } from './story.ts';
+
+export const cookieOf = (person: string): string => `session=${person}`;
 
 const member = { memberships: { some: { user: { eq: claim('sub') } } } };
 const inMyChat = signedIn({ chat: { is: member } });
 
-const collections = defineCollections(
-  {
-    chats: collection('Chat', { name: string() }, { access: { read: signedIn(member) } }),
-    memberships: collection('Membership', {
-      chat: reference('chats', { reverse: 'memberships' }),
-      user: string({ index: true }),
-    }),
-    messages: collection(
-      'Message',
-      {
-        chat: reference('chats', { reverse: 'messages' }),
-        rank: int({ index: true }),
-        text: string(),
-        votes: counter(),
-      },
-      {
-        access: { read: inMyChat, create: inMyChat, update: inMyChat, remove: inMyChat },
-        beforeCommit: ({ after }) => (after?.text === 'spam' ? { code: 'SPAM', message: 'is spam' } : undefined),
-      },
-    ),
-  },
-  {
-    // Only the server can run these.
-    extend(builder, { transaction }) {
-      builder.objectField('Message', 'quote', (t) => t.string({ resolve: ({ rank }) => `q${rank}` }));
-      builder.objectField('Message', 'loud', (t) =>
-        t.string({ nullable: true, resolve: ({ votes }) => `${votes ?? 0}!` }),
-      );
-      builder.mutationField('cheer', (t) =>
-        t.field({
-          type: 'Message',
-          nullable: true,
-          args: { id: t.arg.id({ required: true }) },
-          resolve: (_, { id }, context) =>
-            transaction(context, ({ update }) => update('messages', id, { increment: { votes: 1 } })),
-        }),
-      );
+const collectionsWith = (options: { readonly plugins?: [object] }) =>
+  defineCollections(
+    {
+      chats: collection('Chat', { name: string() }, { access: { read: signedIn(member) } }),
+      memberships: collection('Membership', {
+        chat: reference('chats', { reverse: 'memberships' }),
+        user: string({ index: true }),
+      }),
+      messages: collection(
+        'Message',
+        {
+          chat: reference('chats', { reverse: 'messages' }),
+          rank: int({ index: true }),
+          text: string(),
+          votes: counter(),
+        },
+        {
+          access: { read: inMyChat, create: inMyChat, update: inMyChat, remove: inMyChat },
+          beforeCommit: ({ after }) => (after?.text === 'spam' ? { code: 'SPAM', message: 'is spam' } : undefined),
+        },
+      ),
     },
-  },
-);
+    {
+      ...options,
+      // Only the server can run these.
+      extend(builder, { transaction }) {
+        builder.objectField('Message', 'quote', (t) => t.string({ resolve: ({ rank }) => `q${rank}` }));
+        builder.objectField('Message', 'loud', (t) =>
+          t.string({ nullable: true, resolve: ({ votes }) => `${votes ?? 0}!` }),
+        );
+        builder.mutationField('signIn', (t) =>
+          t.boolean({
+            args: { person: t.arg.string({ required: true }) },
+            resolve(_, { person }, context) {
+              const response: ServerResponse = Reflect.get(context, 'res');
+              response.appendHeader('set-cookie', `${cookieOf(person)}; Path=/; HttpOnly`);
+              return true;
+            },
+          }),
+        );
+        builder.mutationField('cheer', (t) =>
+          t.field({
+            type: 'Message',
+            nullable: true,
+            args: { id: t.arg.id({ required: true }) },
+            resolve: (_, { id }, context) =>
+              transaction(context, ({ update }) => update('messages', id, { increment: { votes: 1 } })),
+          }),
+        );
+      },
+    },
+  );
 
 export const idOf = (rank: number): string => encodeGlobalId({ view: 'typed', collection: 'messages', id: `m${rank}` });
 
@@ -71,11 +87,24 @@ export function writeAt(site: Site, write: Write): Promise<unknown> {
   return asAdmin(site.at(0), `mutation { ${field} { __typename } }`);
 }
 
-export async function openChat(world: World): Promise<Site> {
-  const site = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret } });
+const withTokens = { collections: collectionsWith({}) };
+
+const withCookies = {
+  // With a plugin, a resolver's context has the response.
+  collections: collectionsWith({ plugins: [{}] }),
+  authenticate({ headers }: Request) {
+    const sub = /session=(ann|bob)/.exec(headers.get('cookie') ?? '')?.[1];
+    return sub === undefined ? undefined : { sub };
+  },
+};
+
+export async function openChat(world: World, usesCookies = false): Promise<Site> {
+  const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+  const site = await world.openSite({ ...(usesCookies ? withCookies : withTokens), settings });
   for (const _id of ['ours', 'theirs']) await upsert(site.at(0), 'chats', { _id });
   await upsert(site.at(0), 'memberships', { chat: 'ours', user: 'ann' });
-  await upsert(site.at(0), 'messages', { chat: 'theirs', rank: 1_000 });
+  await upsert(site.at(0), 'memberships', { chat: 'theirs', user: 'bob' });
+  await upsert(site.at(0), 'messages', { chat: 'theirs', rank: bobsRank });
   for (const rank of firstRanks) await writeAt(site, { action: 'add', rank });
   return site;
 }

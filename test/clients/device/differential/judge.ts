@@ -1,7 +1,7 @@
 /** Online, the device client shows the same or newer data and the same errors. Offline, it shows at least as much. */
 import type { Frame, Row } from './app.ts';
 import type { Scene } from './run.ts';
-import { pageRows, pinnedRank, type Repertoire, type Shape, type Write } from './story.ts';
+import { isSignIn, pageRows, pinnedRank, type Repertoire, type Shape, type Write } from './story.ts';
 
 const textOf = (rows: readonly Row[]) => rows.map(({ rank, votes }) => `${rank}:${votes}`).join(' ');
 const framesOf = ({ early, late }: Scene, view: string) => [...(early.get(view) ?? []), ...(late.get(view) ?? [])];
@@ -20,6 +20,21 @@ function knownRows({ known }: Scene, shape: Shape | undefined): Row[] {
 function shows({ rows }: Frame, { action, rank }: Write, { known }: Scene): boolean {
   const row = rows?.find((row) => row.rank === rank);
   return action === 'remove' ? rows !== undefined && row === undefined : row?.votes === (known.get(rank) ?? 0);
+}
+
+/** What makes a component throw. */
+function* faultsOfTypes(frames: readonly Frame[]): Iterable<string> {
+  if (frames.some(({ isVoid }) => isVoid)) yield 'has no data, although it is not loading and has no error';
+  const hasNull = ({ rows, error }: Frame) => !error && rows?.some(({ quote }) => quote === null);
+  if (frames.some(hasNull)) yield 'has null in a non-null field, without an error';
+}
+
+/** A view may be empty between two users, but it must not return to the former user's rows, or mix them in. */
+function* faultsOfSignIn(view: string, ours: Scene): Iterable<string> {
+  const isFormer = ({ rows }: Frame) => rows?.some(({ rank }) => !ours.known.has(rank)) === true;
+  const frames = framesOf(ours, view);
+  if (frames.some((frame, at) => isFormer(frame) && at > 0 && !isFormer(frames[at - 1] ?? {})))
+    yield "shows the former user's rows again";
 }
 
 function* faultsOnTheWay(view: string, plain: Scene, ours: Scene): Iterable<string> {
@@ -83,7 +98,11 @@ export function* faultsOf(repertoire: Repertoire, plain: Scene, ours: Scene): It
   if (ours.refusal !== plain.refusal && !isQueued) yield `the mutation ends with ${ours.refusal}, not ${plain.refusal}`;
   if (plain.logged.length === 0) yield* ours.logged;
   for (const view of ours.late.keys()) {
-    const faults = new Set([...faultsOnTheWay(view, plain, ours), ...faultsAtRest(view, repertoire, plain, ours)]);
+    const faults = new Set([
+      ...faultsOfTypes(framesOf(ours, view)),
+      ...(isSignIn(ours.step) ? faultsOfSignIn(view, ours) : faultsOnTheWay(view, plain, ours)),
+      ...faultsAtRest(view, repertoire, plain, ours),
+    ]);
     const frames = `\n  plain: ${describeFrames(plain, view)}\n  ours:  ${describeFrames(ours, view)}`;
     if (faults.size > 0) yield `${view} ${[...faults].join(', and ')}${frames}`;
   }

@@ -23,7 +23,7 @@ import {
 } from 'relay-runtime';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { encodeGlobalId } from '../../../../resolvers/global-ids.ts';
-import { type Mutation, type Row, type Setup, startApp, useShown, type ViewProps } from './app.ts';
+import { headersOf, type Mutation, type Row, type Setup, startApp, useShown, type ViewProps } from './app.ts';
 import type { ArtefactName } from './relay-operations.ts';
 
 interface Data {
@@ -49,7 +49,9 @@ const useData = (query: ArtefactName, { policy, id, visit }: ViewProps) =>
 const lazyView = (query: ArtefactName) => (props: ViewProps) => {
   const environment = useRelayEnvironment();
   const refetch = () => fetchQuery(environment, artefacts[query], { id: props.id }).toPromise();
-  return useShown(props.name, { rows: rowsOf(useData(query, props)), refetch });
+  const data = useData(query, props);
+  const isVoid = data.message === undefined && data.messages === undefined;
+  return useShown(props.name, { rows: rowsOf(data), isVoid, refetch });
 };
 
 function Loader({ name, policy }: ViewProps) {
@@ -85,6 +87,7 @@ function Backward(props: ViewProps) {
 const views = {
   list: lazyView('AppListQuery'),
   loud: lazyView('AppLoudQuery'),
+  quoted: lazyView('AppQuotedQuery'),
   one: lazyView('AppOneQuery'),
   preloaded: Loader,
   forward: Forward,
@@ -158,7 +161,7 @@ export function start({ client, url, token, options }: Setup) {
   const { compiled, isStrict } = options as { compiled: typeof artefacts; isStrict: boolean };
   artefacts = compiled;
   const network = Network.create(async ({ text: query }, variables) => {
-    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+    const headers = { ...headersOf({ token }), 'content-type': 'application/json' };
     const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify({ query, variables }) });
     return await response.json();
   });
@@ -171,6 +174,15 @@ export function start({ client, url, token, options }: Setup) {
       const props = { environment, children };
       return createElement(RelayEnvironmentProvider, props);
     },
+    signIn: (person) =>
+      new Promise((onCompleted, onError) => {
+        commitMutation(environment, {
+          mutation: artefacts.AppSignInMutation,
+          variables: { person },
+          onCompleted,
+          onError,
+        });
+      }),
     mutate: (mutation) =>
       new Promise((resolve, reject) => {
         commitMutation<Record<'response' | 'variables' | 'rawResponse', Record<string, unknown>>>(environment, {

@@ -30,6 +30,7 @@ const operations = {
     updateMessage(id: $id, increment: { votes: 1 }) { message { votes } } }`,
   AppLoudMutation: `mutation AppLoudMutation($id: ID!) {
     updateMessage(id: $id, increment: { votes: 1 }) { message { votes loud } } }`,
+  AppSignInMutation: 'mutation AppSignInMutation($person: String!) { signIn(person: $person) }',
   AppCheerMutation: 'mutation AppCheerMutation($id: ID!) { cheer(id: $id) { votes } }',
   AppRemoveMutation: `mutation AppRemoveMutation($id: ID!, $lists: [ID!]!) {
     removeMessage(id: $id) { deletedIds @deleteEdge(connections: $lists) } }`,

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe } from 'vitest';
 import type { Artefacts } from '../../relay-artefacts.ts';
 import { describeDifferences } from './differential.ts';
 import { compileOperations } from './relay-operations.ts';
-import { growingStory, pagingStory, returningStory, shoutingStory, storyOf } from './story.ts';
+import { growingStory, pagingStory, returningStory, shoutingStory, storyOf, troubleStories } from './story.ts';
 
 let artefacts: Artefacts;
 beforeAll(async () => {
@@ -34,9 +34,18 @@ describe('W64: optimistic updates, updaters and policies', () => {
             'W63: keeps the rows of a first page': growingStory('forward', 'store-or-network'),
             'V87: new rows with a value of the server': shoutingStory('store-or-network'),
             'W66: comes back to what the store has': returningStory('store-or-network'),
+            ...(alias === undefined && troubleStories('store-or-network')),
           },
       options: () => ({ compiled: artefacts.all, isStrict }),
-      shapesByView: { list: 'list', loud: 'list', one: 'one', preloaded: 'list', forward: 'pages', backward: 'pages' },
+      shapesByView: {
+        list: 'list',
+        loud: 'list',
+        quoted: 'list',
+        one: 'one',
+        preloaded: 'list',
+        forward: 'pages',
+        backward: 'pages',
+      },
       // Under StrictMode, plain Relay repeats a lazy `network-only` query without end.
       policies: [
         'store-or-network',

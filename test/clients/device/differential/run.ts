@@ -5,8 +5,8 @@ import type { Bundle } from '../../../world/platform/bundles.ts';
 import { Page } from '../../../world/platform/page.ts';
 import { World } from '../../../world/world.ts';
 import type { App, Frame, Setup } from './app.ts';
-import { idOf, messageOf, openChat, writeAt } from './chat.ts';
-import { firstRanks, pinnedRank, type Step, type Write } from './story.ts';
+import { cookieOf, idOf, messageOf, openChat, writeAt } from './chat.ts';
+import { bobsRank, firstRanks, type Person, pinnedRank, type SignIn, type Step, type Write } from './story.ts';
 
 export interface Program {
   readonly load: Bundle<{ start(setup: Setup): App }>;
@@ -16,7 +16,7 @@ export interface Program {
 export interface Scene {
   readonly step: Step;
   readonly isOnline: boolean;
-  /** The votes by rank: of the server at the last contact, with the user's own writes since. */
+  /** The votes by rank that the present user may read: of the server at the last contact, with the user's own writes since. */
   readonly known: ReadonlyMap<number, number>;
   /** The frames of each view before any answer of the server can have come, and from then on. */
   readonly early: ReadonlyMap<string, readonly Frame[]>;
@@ -27,6 +27,8 @@ export interface Scene {
 }
 
 const delayMilliseconds = 100;
+
+const faults = { full: 'is full', blocked: 'is blocked', hanging: 'hangs' } as const;
 
 function apply(votesByRank: Map<number, number>, { action, rank }: Write): void {
   if (action === 'remove') votesByRank.delete(rank);
@@ -40,13 +42,18 @@ export async function play(
   clientOptions?: Partial<ClientOptions>,
 ): Promise<Scene[]> {
   await using world = await World.open();
-  const site = await openChat(world);
-  const token = await tokenOf({ sub: 'ann' });
-  const device = await world.openDevice({ name: 'ann', token, server: site.at(0) });
+  const usesCookies = story.some(({ kind }) => kind === 'cookie' || kind === 'mutation');
+  const site = await openChat(world, usesCookies);
+  const tokens = { ann: await tokenOf({ sub: 'ann' }), bob: await tokenOf({ sub: 'bob' }), nobody: undefined };
+  let person: Person = usesCookies ? 'nobody' : 'ann';
+  const device = await world.openDevice({ name: 'ann', token: tokens[person], server: site.at(0) });
   device.line.delay(delayMilliseconds);
-  const tab = clientOptions && device.openTab(clientOptions);
+  const [first] = story;
+  if (first?.kind === 'storage' && first.state !== 'working') device.disk.fail(faults[first.state]);
+  const tab = clientOptions && device.openTab({ ...clientOptions, ...(usesCookies && { accessToken: undefined }) });
   const page = tab?.page ?? new Page(world, device, 'ann');
   const url = `${device.line.url}/graphql`;
+  const token = () => device.token;
   const app = program.load(page.globals).start({ client: tab?.client, url, token, options: program.options });
   await world.settled();
 
@@ -65,6 +72,15 @@ export async function play(
     return refusal;
   }
 
+  async function signIn(step: SignIn): Promise<void> {
+    person = step.person;
+    if (step.kind === 'token') device.token = tokens[person];
+    else if (step.kind === 'mutation') await app.signIn(person);
+    else device.cookie = cookieOf(person);
+    if (step.kind === 'cookie') await tab?.client.checkUser();
+    app.refetchAll();
+  }
+
   async function take(step: Step): Promise<string | undefined> {
     switch (step.kind) {
       case 'own':
@@ -78,6 +94,15 @@ export async function play(
         break;
       case 'unmount':
         app.unmount(step.view);
+        break;
+      case 'token':
+      case 'cookie':
+      case 'mutation':
+        await signIn(step);
+        break;
+      case 'storage':
+        if (step.state === 'working') device.disk.heal();
+        else if (step !== first) device.disk.fail(faults[step.state]);
         break;
       case 'cut':
         known = new Map(truth);
@@ -107,7 +132,7 @@ export async function play(
     scenes.push({
       step,
       isOnline: known === truth,
-      known: new Map(known),
+      known: new Map({ ann: known, bob: [[bobsRank, 0] as const], nobody: [] }[person]),
       early,
       late,
       refusal,

@@ -10,7 +10,22 @@ export interface Write {
   readonly rank: number;
 }
 
+export type Person = 'ann' | 'bob' | 'nobody';
+
+/** The app stores a token, another page sets a cookie, or the app's own mutation does. Then the app refetches. */
+export interface SignIn {
+  readonly kind: 'token' | 'cookie' | 'mutation';
+  readonly person: Person;
+}
+
+export const isSignIn = (step: { readonly kind: unknown }): step is SignIn =>
+  step.kind === 'token' || step.kind === 'cookie' || step.kind === 'mutation';
+
+export const storageStates = ['full', 'blocked', 'hanging', 'working'] as const;
+
 export type Step =
+  | SignIn
+  | { readonly kind: 'storage'; readonly state: (typeof storageStates)[number] }
   | { readonly kind: 'mount'; readonly view: string; readonly policy: string }
   | { readonly kind: 'unmount' | 'refetch' | 'more'; readonly view: string }
   | ({ readonly kind: 'own' | 'other' } & Write)
@@ -29,6 +44,9 @@ export interface Repertoire {
 export const pageRows = 3;
 
 export const firstRanks = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+/** The only message that Bob can read. The others are Ann's. */
+export const bobsRank = 1_000;
 
 /** No story removes this message. */
 export const pinnedRank = 9;
@@ -106,6 +124,8 @@ export const describeStep = (step: Step): string => Object.values(step).join(' '
 export function storyOf(text: string): Step[] {
   return text.split(/,\s+/).map((step) => {
     const [kind, subject, detail] = step.split(' ');
+    if (kind === 'storage') return { kind, state: subject } as Step;
+    if (isSignIn({ kind })) return { kind, person: subject } as Step;
     const isWrite = kind === 'own' || kind === 'other';
     return (
       isWrite ? { kind, action: subject, rank: Number(detail) } : { kind, view: subject, policy: detail }
@@ -134,3 +154,35 @@ export const returningStory = (policy: string): Step[] =>
   storyOf(`mount list ${policy}, mount loud ${policy}, unmount list, other add 11, mount list ${policy}, other vote 9,
     own add 12, own cheer 9, own spam 13, unmount list, other vote 12, mount list network-only, unmount loud, cut,
     mount loud ${policy}, mount one ${policy}, own vote 9, own add 14, other remove 8, heal, other vote 9`);
+
+/** Users come and go while views are mounted. A story with cookies begins with a visitor. */
+export const signInStory = (way: SignIn['kind'], policy: string): Step[] =>
+  storyOf(`mount list ${policy}, mount loud ${policy}, ${way} ann, own add 11, ${way} bob, other add 12, ${way} nobody,
+    ${way} ann, own vote 9`);
+
+/** The storage fails while the app runs, and recovers. */
+export const failingStorageStory = (state: (typeof storageStates)[number], policy: string): Step[] =>
+  storyOf(`mount list ${policy}, storage ${state}, own add 11, other add 12, mount loud ${policy}, own vote 9,
+    own spam 13, own cheer 9, refetch list, storage working, other vote 9, own add 14, cut, own vote 10, heal`);
+
+/** The app starts with a storage that has failed already. */
+export const missingStorageStory = (state: (typeof storageStates)[number], policy: string): Step[] =>
+  storyOf(`storage ${state}, mount list ${policy}, own add 11, other vote 9, own remove 8, storage working,
+    other add 12`);
+
+/** A non-null field that only the server has is first missing altogether, and then missing in a new row. */
+export const neverLoadedStory = (policy: string): Step[] =>
+  storyOf(`mount list ${policy}, cut, mount quoted ${policy}, own add 11, unmount quoted, heal, mount quoted ${policy},
+    cut, own add 12, own vote 9, unmount quoted, mount quoted ${policy}, heal, other add 13`);
+
+/** The troubles that each library must bear as well with the device client as without it. */
+export const troubleStories = (policy: string): Record<string, Step[]> => ({
+  'V25: sign-ins by a token': signInStory('token', policy),
+  'V25: sign-ins by a cookie': signInStory('cookie', policy),
+  "V25: sign-ins by the app's own mutation": signInStory('mutation', policy),
+  'W66: a field that was never loaded': neverLoadedStory(policy),
+  'a storage that becomes full': failingStorageStory('full', policy),
+  'a storage that begins to hang': failingStorageStory('hanging', policy),
+  'a storage that is blocked from the start': missingStorageStory('blocked', policy),
+  'a storage that hangs from the start': missingStorageStory('hanging', policy),
+});

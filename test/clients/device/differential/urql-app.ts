@@ -7,7 +7,7 @@ import { createElement, type ReactNode, useState } from 'react';
 import { Client, cacheExchange, fetchExchange, gql, mapExchange, Provider, type RequestPolicy, useQuery } from 'urql';
 import { valueAt } from '../../../../clients/libraries/data.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
-import { type Row, type Setup, startApp, useShown, type ViewProps } from './app.ts';
+import { headersOf, type Row, type Setup, signInText, startApp, useShown, type ViewProps } from './app.ts';
 
 export interface UrqlOptions {
   /** `replaced`: the plain app has the document cache, and the device client takes its place. */
@@ -28,6 +28,9 @@ const list = gql<Data>(
 const loud = gql<Data>(
   `query Loud { messages(${order}, where: { rank: { gte: 0 } }) { edges { node { ${fields} loud } } } }`,
 );
+const quoted = gql<Data>(
+  `query Quoted { messages(${order}, where: { rank: { gt: -3 } }) { edges { node { ${fields} quote } } } }`,
+);
 const one = gql<Data>(`query One($id: ID!) { message(id: $id) { ${fields} loud } }`);
 const page = gql<Data>(`query Page($first: Int = 3, $after: String) { messages(${order}, first: $first, after: $after) {
   edges { node { ${fields} } } pageInfo { endCursor hasNextPage } } }`);
@@ -43,11 +46,12 @@ const mutations = {
 };
 
 function useRows(query: typeof list, variables: object, policy: string) {
-  const [{ data, error }, execute] = useQuery({ query, variables, requestPolicy: policy as RequestPolicy });
+  const [{ data, error, fetching }, execute] = useQuery({ query, variables, requestPolicy: policy as RequestPolicy });
   const rows = data?.message ? [data.message] : data?.messages?.edges.map(({ node }) => node);
   const pageInfo = data?.messages?.pageInfo;
   const next = pageInfo?.hasNextPage ? pageInfo.endCursor : undefined;
-  return { rows, error, next, refetch: () => execute({ requestPolicy: 'network-only' }) };
+  const isVoid = !data && !fetching && !error;
+  return { rows, error, isVoid, next, refetch: () => execute({ requestPolicy: 'network-only' }) };
 }
 
 function Growing({ name, policy }: ViewProps) {
@@ -88,6 +92,7 @@ const End = (props: Parameters<typeof useShown>[1] & { readonly name: string }) 
 const views = {
   list: ({ name, policy }: ViewProps) => useShown(name, useRows(list, {}, policy)),
   loud: ({ name, policy }: ViewProps) => useShown(name, useRows(loud, {}, policy)),
+  quoted: ({ name, policy }: ViewProps) => useShown(name, useRows(quoted, {}, policy)),
   one: ({ name, policy, id }: ViewProps) => useShown(name, useRows(one, { id }, policy)),
   growing: Growing,
   merged: Merged,
@@ -141,7 +146,7 @@ export function start({ client, url, token, options }: Setup) {
   const { cache, suspense } = options as UrqlOptions;
   const caches = cache === 'replaced' && client ? [] : [cache === 'normalized' ? normalizedCache() : cacheExchange];
   const auth = authExchange(async ({ appendHeaders }) => ({
-    addAuthToOperation: (operation) => appendHeaders(operation, { authorization: `Bearer ${token}` }),
+    addAuthToOperation: (operation) => appendHeaders(operation, headersOf({ token })),
     didAuthError: () => false,
     refreshAuth: async () => undefined,
   }));
@@ -151,6 +156,7 @@ export function start({ client, url, token, options }: Setup) {
   return startApp({
     views,
     provide: (children) => createElement(Provider, { value: urql }, children),
+    signIn: (person) => urql.mutation(signInText, { person }).toPromise(),
     async mutate({ action, id, rank, message, context }) {
       const { error } = await urql.mutation(
         mutations[action],

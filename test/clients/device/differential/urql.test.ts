@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { describeDifferences } from './differential.ts';
-import { growingStory, pagingStory, returningStory, shoutingStory } from './story.ts';
+import { growingStory, pagingStory, returningStory, shoutingStory, troubleStories } from './story.ts';
 import type { UrqlOptions } from './urql-app.ts';
 
 const lowest = { urql: 'urql-4', '@urql/core': 'urql-core-5' };
@@ -25,11 +25,13 @@ describe('W67: caches, pages and policies', () => {
         ...(cache === 'normalized' && { 'W63: keeps the rows of a first page': growingStory('merged', 'cache-first') }),
         'V87: new rows with a value of the server': shoutingStory('cache-first'),
         'comes back to a query, which is then live': returningStory('cache-first'),
+        ...(alias === undefined && troubleStories('cache-first')),
       },
       options: () => ({ cache, suspense }),
       shapesByView: {
         list: 'list',
         loud: 'list',
+        quoted: 'list',
         one: 'one',
         ...(cache === 'normalized' ? { merged: 'pages' } : { growing: 'pages', stacked: 'pages' }),
       },
