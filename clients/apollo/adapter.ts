@@ -265,7 +265,7 @@ export class Adapter {
 
   /** The cache carries no errors, and nothing for `no-cache`. Those results take the link. */
   #push(observable: Apollo.ObservableQuery, query: ApolloQuery): void {
-    const [first, ...later] = query.shown;
+    const [first] = query.shown;
     const { fetchPolicy, errorPolicy } = observable.options;
     const isInUse = fetchPolicy !== 'standby' && observable.hasObservers();
     if (!first || !isInUse || this.mounted.queryOf(observable) !== query) return;
@@ -280,11 +280,7 @@ export class Adapter {
       if (hasError || (this.isVersion3 && fetchPolicy === 'network-only')) readCache(observable);
       return;
     }
-    let { data } = result;
-    for (const { request, result } of later) {
-      const page = { fetchMoreResult: this.#usable(request, result, errorPolicy).data, variables: request.variables };
-      if (request.merge && data && page.fetchMoreResult) data = request.merge(data, page) as Result['data'];
-    }
+    const data = this.#withLaterPages(result.data, query, errorPolicy);
     // Apollo 3 writes the result a microtask later.
     this.cache.echoForThisTask(
       (other) => other === query,
@@ -294,6 +290,15 @@ export class Adapter {
         this.#pushed = undefined;
       },
     );
+  }
+
+  #withLaterPages(first: Result['data'], { shown }: ApolloQuery, errorPolicy?: string): Result['data'] {
+    let data = first;
+    for (const { request, result } of shown.slice(1)) {
+      const page = { fetchMoreResult: this.#usable(request, result, errorPolicy).data, variables: request.variables };
+      if (request.merge && data && page.fetchMoreResult) data = request.merge(data, page) as Result['data'];
+    }
+    return data;
   }
 
   /** Apollo 3 shows a `network-only` query no result that equals its guess, and offline no live result follows. */

@@ -105,20 +105,22 @@ export class LiveCache {
     if (this.isHidden) return missing();
     const first = query?.shown[0]?.result;
     if (first && !first.data && !isUnreachable(first)) return missing();
-    const entry = query && first?.data ? this.#entries.get(query) : undefined;
+    const entry = query && first?.data && this.#entries.get(query);
     const diff = this.#diff(options);
-    if (!options.id && this.#mayNotShow(diff.result, query)) {
-      if (entry && !this.#isWriting) this.#schedule();
-      return entry?.whole ? { ...entry.whole } : missing();
-    }
-    if (!query || !entry) return diff;
+    if (entry) return this.#liveDiff(query, entry, diff);
+    return !options.id && this.#mayNotShow(diff.result, query) ? missing() : diff;
+  }
+
+  /** What a query shows whose result this class has written. @param diff what the cache would show */
+  #liveDiff(query: ApolloQuery, entry: Entry, diff: Diff): Diff {
     const stored = this.stored(query.request);
     const isChanged = stored.result !== entry.seen;
     if (!this.#isWriting) this.#schedule();
     const isEcho = isChanged && this.#isEcho(query, entry, stored);
     this.#mustTellAgain ||= isEcho;
     if (entry.whole && (isEcho || (!isChanged && !stored.complete))) return { ...entry.whole };
-    return this.#showsLayers(query) ? diff : stored;
+    const shown = this.#showsLayers(query) ? diff : stored;
+    return this.#mayNotShow(shown.result, query) ? { ...(entry.whole ?? missing()) } : shown;
   }
 
   /** Runs a write of Apollo's, and repairs its echoes. */

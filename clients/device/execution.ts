@@ -31,6 +31,7 @@ export interface Hole {
   /** The nearest document around the field. */
   readonly within: TypedDocument | undefined;
   readonly reason: NotSyncedError;
+  readonly isNonNull: boolean;
 }
 
 /** Whether the server would answer with this error, too. */
@@ -98,8 +99,8 @@ export class Execution {
   }
 
   /** @returns what stands in for a field that the device cannot answer */
-  protected missed(_field: PlannedField, _parent: unknown, reason: NotSyncedError): unknown {
-    this.holes?.push({ path: [...this.path], within: this.#within, reason });
+  protected missed({ isNonNull }: PlannedField, _parent: unknown, reason: NotSyncedError): unknown {
+    this.holes?.push({ path: [...this.path], within: this.#within, reason, isNonNull });
     return undefined;
   }
 

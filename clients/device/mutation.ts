@@ -19,7 +19,7 @@ import { keyOf } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
-import { NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
+import { holeError, NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
 import { EffectNotes } from './shown-effects.ts';
 import type { Effect, Replaced } from './store.ts';
@@ -191,7 +191,8 @@ export class MutationRun implements SharedTransaction {
     if (this.#api.resolvers) execution.holes = [];
     const result = execution.run([this.#plan.planned({ ...field, resolve: () => value })]);
     reportFailures(execution.holes ?? []);
-    for (const { reason, path } of execution.holes ?? []) this.#holes.push({ ...plainError(reason), path });
+    for (const { reason, path, isNonNull } of execution.holes ?? [])
+      this.#holes.push(holeError(reason, path, isNonNull));
     return result;
   }
 

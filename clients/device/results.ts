@@ -31,6 +31,16 @@ export function plainError(error: Error & Partial<GraphQLError>, usualCode = 'BA
   };
 }
 
+/** The error of a hole. It says whether the field is non-null, because the adapters of the libraries have no schema. */
+export function holeError(
+  reason: Error,
+  path: GraphQLFormattedError['path'],
+  isNonNull: boolean,
+): GraphQLFormattedError {
+  const error = plainError(reason);
+  return { ...error, path, extensions: { ...error.extensions, ...(isNonNull && { nonNull: true }) } };
+}
+
 /** The result of an operation that the device could not run, for whatever reason. */
 export const notSynced = (error: unknown): FormattedExecutionResult => ({
   errors: [plainError(error instanceof NotSyncedError ? error : needsServer(`what failed on the device (${error})`))],

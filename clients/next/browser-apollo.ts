@@ -2,6 +2,7 @@
 import { ApolloLink, Observable } from '@apollo/client';
 import type { ApolloClient } from '@apollo/client-integration-nextjs';
 import { concatMap, map, of, tap } from 'rxjs';
+import { ignore } from '../../common/ignore.ts';
 import { connectApollo } from '../apollo/apollo.ts';
 import { kindOf, reusable, tidelineLink } from '../apollo/links.ts';
 import { queryKey, withHints } from '../apollo/requests.ts';
@@ -37,7 +38,7 @@ function noteRendered(client: OperationClient, operation: ApolloLink.Operation, 
   if (!showsRendered(client)) return;
   const { query, variables, operationName } = operation;
   // A client that has closed makes no further write.
-  client.noteRendered(requestOf(query, variables, { operationName }), result).catch(() => undefined);
+  client.noteRendered(requestOf(query, variables, { operationName }), result).catch(ignore);
 }
 
 /** Lets a rendered result into the cache, unless it could replace later data. The adapter then answers instead. */

@@ -1,4 +1,5 @@
 /** W80. As whom a request of Next.js asks Tideline. */
+import { ignore } from '../../common/ignore.ts';
 import type { ConnectionOptions } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
 import { authorizationOf } from '../connection/http.ts';
@@ -26,7 +27,7 @@ export async function callerOf(
   const caller = { url, credentials: () => credentials };
   if (Object.keys(credentials).length === 0) return { ...caller, user: nobody };
   // Without Tideline, the page must still reach the browser, where the device answers.
-  const result = await ask(caller, { query: probes.viewer }).catch(() => undefined);
+  const result = await ask(caller, { query: probes.viewer }).catch(ignore);
   const subject = valueAt(result, ['data', 'viewer', 'subject']);
   if (subject === undefined) return caller;
   return { ...caller, user: subject === null && !accessToken ? nobody : userOf(subject) };

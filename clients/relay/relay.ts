@@ -13,6 +13,7 @@ import type {
 } from 'relay-runtime';
 // Node finds no named exports in this CommonJS package.
 import relay from 'relay-runtime';
+import { ignore } from '../../common/ignore.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { typesWithoutIdentity } from '../libraries/context.ts';
 import { asSuccess, typeSafe, withGuessedValues } from '../libraries/holes.ts';
@@ -245,7 +246,7 @@ class LiveEnvironment extends relay.Environment {
       relay
         .fetchQuery(this, request.node, request.variables, options)
         .finally(letMountedHooksSuspend())
-        .subscribe({ error: () => undefined });
+        .subscribe({ error: ignore });
     }
     this.#writer.guesses.clear();
     const source = this.getStore().getSource();

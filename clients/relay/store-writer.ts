@@ -33,8 +33,11 @@ export class StoreWriter {
   readonly #getDataID: GetDataID;
   readonly #rewriteLater: (result: Result) => Promise<void>;
   readonly #unwritten = new WeakSet<Query>();
-  /** The queries that have changed since the device showed a guessed mutation. */
-  readonly #covering = new Set<Query>();
+  /**
+   * The queries that have changed since the device showed a guessed mutation, each with the device's last pages. Those
+   * also cover the guess while a result of the server waits, as when the storage has failed during the mutation.
+   */
+  readonly #covering = new Map<Query, Query['shown']>();
   #writes = 0;
 
   constructor(
@@ -55,7 +58,8 @@ export class StoreWriter {
       this.#unwritten.add(query);
       for (const size of fullConnectionsOf(query)) this.#queries.keepRows(query, size);
     }
-    if (this.guesses.needCover) for (const query of changed) this.#covering.add(query);
+    const covering = this.guesses.needCover ? [...changed].filter(isOnDevice) : [];
+    for (const query of covering) this.#covering.set(query, query.shown);
     const due = new Set([...changed].filter((query) => !this.guesses.holdsBack(isOnDevice(query))));
     this.#write((query) => due.has(query));
   }
@@ -96,14 +100,14 @@ export class StoreWriter {
     for (const query of written) this.#unwritten.delete(query);
     this.#publish(written);
     if (written.some(isOnDevice)) this.#publish(queries.filter((query) => this.#lacksValues(query)));
-    this.#coverGuesses(queries.filter(isOnDevice));
+    this.#coverGuesses(queries);
     const store = this.#environment.getStore();
     const collects = ++this.#writes % writesPerCollection === 0;
     if (collects && 'scheduleGC' in store && typeof store.scheduleGC === 'function') store.scheduleGC();
   }
 
   #publish(queries: readonly Query[]): void {
-    for (const { operation, result } of this.#payloadsOf(queries)) {
+    for (const { operation, result } of this.#payloadsOf(queries.flatMap(({ shown }) => shown))) {
       const source = relay.Observable.from(responseOf(result));
       this.#environment.executeWithSource({ operation, source }).subscribe({});
     }
@@ -119,19 +123,26 @@ export class StoreWriter {
     return this.#environment.check(operationOf(query.request)).status === 'missing';
   }
 
-  #coverGuesses(queries: readonly Query[]): void {
+  #coverGuesses(all: readonly Query[]): void {
     if (!this.guesses.needCover) this.#covering.clear();
+    const heldPagesOf = (query: Query) => (this.#unwritten.has(query) ? this.#covering.get(query) : undefined);
+    const pagesOf = (query: Query) => (isOnDevice(query) ? query.shown : heldPagesOf(query));
+    const queries = all.filter(pagesOf);
     const first = queries.findIndex((query) => this.#covering.has(query));
     if (first < 0) return;
     // A later query, such as a refetch, may have replaced a connection of a changed query.
     const isDue = (query: Query) => this.#covering.has(query) || syntaxOfRequest(query.request).fields.has('pageInfo');
-    const covers = this.#payloadsOf(queries.slice(first).filter(isDue));
+    const covers = this.#payloadsOf(
+      queries
+        .slice(first)
+        .filter(isDue)
+        .flatMap((query) => pagesOf(query) ?? []),
+    );
     this.guesses.cover(covers.map(({ operation, result }) => ({ operation, response: result.data, updater: null })));
   }
 
-  #payloadsOf(queries: readonly Query[]) {
-    return queries
-      .flatMap(({ shown }) => shown)
+  #payloadsOf(pages: Query['shown']) {
+    return pages
       .map(({ request, result }) => ({
         operation: operationOf(request),
         result: typeSafe(this.filled(request, result)),

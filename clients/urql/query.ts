@@ -3,9 +3,9 @@ import type { Operation } from '@urql/core';
 import type { Result } from '../client/api/types.ts';
 import { idOf, valueAt } from '../libraries/data.ts';
 import { GrowingPages } from '../libraries/growing-pages.ts';
-import { type ErrorPath, withKnownValues, withoutIncompleteRows } from '../libraries/holes.ts';
+import { type ErrorPath, typeSafe, withKnownValues, withoutIncompleteRows } from '../libraries/holes.ts';
 import type { Page, Request } from '../libraries/page.ts';
-import { isUnreachable, lacksNonNull } from '../libraries/results.ts';
+import { isUnreachable, lacksNonNull, type PageResult } from '../libraries/results.ts';
 import type { CacheKind } from './caches.ts';
 import type { Seam } from './seam.ts';
 
@@ -72,13 +72,18 @@ export class Query {
     this.latest = result.data;
     if (isAnswer) this.isAsked = false;
     if (isAnswer && isUnreachable(answer)) return this.#offline(answer, cache);
+    return this.#withKnown(result, isAnswer ? cache : undefined);
+  }
+
+  /** Undefined if urql is to keep what it has. @param asking the cache that waits for an answer, if any */
+  #withKnown(result: PageResult, asking: CacheKind | undefined): Result | undefined {
     // The app's own exchanges may have answered a query of another API.
     const isForeign = !this.hasArrived && result.errors?.[0]?.extensions?.code === 'GRAPHQL_VALIDATION_FAILED';
     if (this.known && (isUnreachable(result) || isForeign)) return undefined;
     const filled = withoutIncompleteRows(withKnownValues(result, (path) => this.#knownAt(path, result)));
     // The complete data that the screen has are better than an error.
     if (this.known && !lacksNonNull(this.known) && lacksNonNull(filled))
-      return isAnswer ? this.#offline({ errors: filled.errors, extensions: filled.extensions }, cache) : undefined;
+      return asking && this.#offline(typeSafe(filled), asking);
     this.known = filled.data ? filled : undefined;
     return filled;
   }

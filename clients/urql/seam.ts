@@ -72,22 +72,15 @@ export class Seam {
 
   /** Moves the fillers, and renews `result` once all have answered. */
   follow(): void {
-    const { continuation } = this.#link;
     const beyond = new Set(this.#idsOf(this.#next));
     const pages = [this.#page];
     for (const [at, page] of pages.entries()) {
       if (page.isPending) return;
-      const variables = continuation.after(loadedOf(page), this.#next.request.variables);
-      const isReached = continuation.isEnd(page.result?.data) || this.#idsOf(page).some((id) => beyond.has(id));
-      if (variables === undefined || isReached || at === libraryLimits.addedPages) break;
-      const request = { ...this.#next.request, variables };
-      if (keyOf(request) === this.#next.key) break;
+      const request = this.#fillerAfter(page, beyond);
+      if (request === undefined || at === libraryLimits.addedPages) break;
       if (this.#next.isPending) return;
       if (!this.#next.result?.data) break;
-      const filler = this.#fillers[at] ?? this.#newPage(request);
-      this.#fillers[at] = filler;
-      if (filler.key !== keyOf(request)) filler.start(request);
-      pages.push(filler);
+      pages.push(this.#watchFiller(at, request));
     }
     for (const filler of this.#fillers.splice(pages.length - 1)) filler.stop();
     const sources = [this.#next, ...pages].map(({ result }) => result);
@@ -99,6 +92,23 @@ export class Seam {
     for (const filler of this.#fillers.splice(0)) filler.stop();
     this.result = undefined;
     this.#sources = [];
+  }
+
+  /** The request for the rows between a page and the next page. Undefined if there are none. */
+  #fillerAfter(page: Page<Request>, beyond: ReadonlySet<unknown>): Request | undefined {
+    const { continuation } = this.#link;
+    const variables = continuation.after(loadedOf(page), this.#next.request.variables);
+    const isReached = continuation.isEnd(page.result?.data) || this.#idsOf(page).some((id) => beyond.has(id));
+    if (variables === undefined || isReached) return undefined;
+    const request = { ...this.#next.request, variables };
+    return keyOf(request) === this.#next.key ? undefined : request;
+  }
+
+  #watchFiller(at: number, request: Request): Page<Request> {
+    const filler = this.#fillers[at] ?? this.#newPage(request);
+    this.#fillers[at] = filler;
+    if (filler.key !== keyOf(request)) filler.start(request);
+    return filler;
   }
 
   #joined(pages: readonly Page<Request>[], beyond: ReadonlySet<unknown>): Result | undefined {

@@ -25,6 +25,7 @@ export class OnlineLink {
   device: LinkedDevice | undefined;
   readonly #storage: Store<StorageState>;
   readonly #waiters: Waiters;
+  readonly #unstored = new Set<Promise<unknown>>();
 
   constructor(connection: Connection, user: User, storage: Store<StorageState>, signal: AbortSignal) {
     this.connection = connection;
@@ -51,6 +52,27 @@ export class OnlineLink {
   earlierWrites(): () => boolean {
     const haveArrived = this.device?.queuedWrites() ?? (() => true);
     return () => this.#storage.get().kind === 'hanging' || haveArrived();
+  }
+
+  /** Notes the request of a mutation whose effect the device has shown, but that the storage did not take. */
+  async sendsUnstored<Answer>(request: Promise<Answer>): Promise<Answer> {
+    this.#unstored.add(request);
+    try {
+      return await request;
+    } finally {
+      this.#unstored.delete(request);
+      this.checkWaiters();
+    }
+  }
+
+  /**
+   * @returns a test whether the server has all mutations whose effect the app has seen by now. An earlier answer of the
+   * server would take such an effect off the screen for a moment.
+   */
+  shownWrites(): () => boolean {
+    const hasQueued = this.earlierWrites();
+    const unstored = [...this.#unstored];
+    return () => hasQueued() && !unstored.some((request) => this.#unstored.has(request));
   }
 
   /** The condition is tested at each change of the status, the storage or the device. @see Waiters.until */

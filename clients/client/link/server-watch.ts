@@ -84,7 +84,7 @@ export class ServerWatch {
   async #variablesAfterWrites(): Promise<object> {
     const { kind, variables } = this.#request;
     this.#listener.interrupted?.();
-    const hasAll = this.#link.earlierWrites();
+    const hasAll = this.#link.shownWrites();
     if (!(await whileOnline(this.#link, hasAll))) this.#reportOffline();
     await this.#link.until(hasAll, this.#stopped.signal);
     // A subscription that the app has resumed from a token must not get the events since then again.

@@ -262,8 +262,9 @@ export class Mutation {
       const body = write && device ? unstoredBodyOf(write, device.session.queue, memoryName) : plain;
       return await sendFromMemory(link, body ?? {}, this.#call, cause);
     };
-    const event = await this.#sendInOrder(() => send().catch(failure));
-    if (write === undefined) return event;
+    const sending = this.#sendInOrder(() => send().catch(failure));
+    if (write === undefined) return await sending;
+    const event = await link.sendsUnstored(sending);
     const hasFailed = 'result' in event && tokenIn(event.result) === undefined;
     device?.session.store.forget(write, hasFailed);
     return event;

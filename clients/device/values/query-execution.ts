@@ -17,7 +17,7 @@ import { Execution, type Hole, isTyped, type Memory } from '../execution.ts';
 import type { Plan, PlannedField } from '../plan.ts';
 import type { Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
-import { LackingRowsError, type NotSyncedError, needsServer, plainError } from '../results.ts';
+import { holeError, LackingRowsError, type NotSyncedError, needsServer } from '../results.ts';
 import { ConfirmedRow, rowOf, type Slot, WrittenRow } from '../row.ts';
 import type { QueryReader } from './query-reader.ts';
 import type { Selection } from './selection.ts';
@@ -189,15 +189,10 @@ export class QueryExecution extends Execution {
     return undefined;
   }
 
-  /**
-   * The error says whether the field is non-null, because the adapters of the libraries have no schema.
-   * @param isNonNull by default true, as the type of a field within a server's value is unknown
-   */
+  /** @param isNonNull by default true, because the type of a field within a server's value is unknown */
   #leaveUnfilled(reason: NotSyncedError, isNonNull = true): void {
     this.#unfilled.push(keyOfAddress(this.#address()));
-    const error = plainError(reason);
-    const extensions = { ...error.extensions, ...(isNonNull && { nonNull: true }) };
-    this.errors.push({ ...error, path: [...this.path], extensions });
+    this.errors.push(holeError(reason, [...this.path], isNonNull));
   }
 
   /** A stored value has only the id of a document, which is of no use without the row. */

@@ -6,7 +6,7 @@ import { cacheExchange as graphcache } from '@urql/exchange-graphcache';
 import { parse } from 'graphql';
 import relay from 'relay-runtime';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/api/types.ts';
+import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import { partsOf, valueAt } from '../../../../clients/libraries/data.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
@@ -45,11 +45,12 @@ function recorder() {
 
 beforeEach(openWorld);
 
-async function open() {
+async function open(options: Partial<ClientOptions> = {}) {
   const site = await openChat(World.present);
   const token = await tokenOf({ sub: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
-  const openTab = () => device.openTab({ autoSync: true, sync: [{ collection: 'chats' }, { collection: 'messages' }] });
+  const openTab = () =>
+    device.openTab({ ...options, autoSync: true, sync: [{ collection: 'chats' }, { collection: 'messages' }] });
   const tab = openTab();
   await settled();
   async function goOffline() {
@@ -234,6 +235,19 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
 
     expect(frames.at(-1)).toBe(expected);
     expect(frames.join()).not.toContain('null');
+  });
+
+  it("keeps the null in a queued mutation's result from a query", async () => {
+    const { tab, goOffline } = await open({ resolvers: {} });
+    const { apollo, mount, ask } = appOn(tab);
+    await ask('{ message(id: "m9") { id rank } }');
+    await goOffline();
+
+    await apollo.mutate({
+      mutation: parse('mutation { updateMessage(id: "m9", increment: { votes: 1 }) { message { id quote } } }'),
+    });
+
+    expect((await mount(ninth)).frames).toEqual(['NOT_SYNCED']);
   });
 
   it('keeps the values of a row that a new row pushes into an earlier page', async () => {
