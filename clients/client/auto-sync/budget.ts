@@ -1,143 +1,162 @@
-/** V68. Which kept queries fit the budget. Pure. */
+/** Decides which kept queries fit the budget (V68). Pure. */
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
 import { entryOf } from '../../device/keyed.ts';
-import type { FamilyName, Member, Need } from '../../device/needs/needs.ts';
+import type { FamilyName, Member } from '../../device/needs/needs.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
-import { groupOf, type HeldScope, needsMetBy } from './arrangement.ts';
+import { groupOf, type HeldScope, memberCountOf, needsMetBy, type ScopeNeeds } from './arrangement.ts';
 import type { Budget } from './options.ts';
+import { mostConditions, rangeOf } from './ranges.ts';
+import type { Candidate } from './ranking.ts';
 
-export interface Candidate {
-  readonly key: string;
-  /** The same for queries that differ only in their values. */
-  readonly outline: string;
-  readonly usedAt: number;
-  readonly isInUse: boolean;
-  readonly needs: Needs;
-  /** What is stored for this query alone. */
-  readonly bytes: number;
-}
+const limitNames = ['queries', 'bytes', 'members', 'windows', 'windowRows', 'scopes'] as const;
+
+export type Limit = (typeof limitNames)[number];
+
+type Amounts = Record<Limit, number>;
 
 export interface Admission {
   /** The most important first. */
   readonly admitted: readonly Candidate[];
   readonly needs: Needs;
+  /** By the key of a query that was passed over, the limit that it would exceed. */
+  readonly exceeded: ReadonlyMap<string, Limit>;
 }
 
-/** The rest of each limit is for scopes that are loading, and for members that are no longer needed. */
-const admittedShare = 0.8;
+/**
+ * The shares of a limit up to which queries are admitted.
+ * - `usual` leaves room for scopes that are loading, and for members that are no longer needed.
+ * - `preloaded` is higher, so that a preload which has only just fitted does not leave when it gains a row.
+ * - `visits` is theirs even if preloads have taken the usual share, or the app's first screen would not open offline.
+ */
+const shares = { usual: 0.8, preloaded: 0.9, visits: 0.1 };
 
-/** A family may have several scopes until they are merged. */
-const admittedShareOfScopes = 0.6;
+/** A group may have several scopes until they are merged. So of 100 scopes, the usual share admits 60 groups. */
+const groupsPerScope = 0.75;
 
-class Cost {
-  bytes = 0;
-  members = 0;
-  windows = 0;
-  windowRows = 0;
+const nothing = (): Amounts => ({ queries: 0, bytes: 0, members: 0, windows: 0, windowRows: 0, scopes: 0 });
 
-  addMembers(count: number, size: number): void {
-    this.members += count;
-    this.windows += size > 0 ? count : 0;
-    this.windowRows += count * size;
-  }
-
-  exceeds({ bytes }: Budget, share: number): boolean {
-    const limits = { ...autoSyncLimits, bytes };
-    return (['bytes', 'members', 'windows', 'windowRows'] as const).some((name) => this[name] > share * limits[name]);
-  }
+function addMembers(cost: Amounts, count: number, size: number): void {
+  cost.members += count;
+  cost.windows += size > 0 ? count : 0;
+  cost.windowRows += count * size;
 }
 
-/** @param otherBytes those of the queries themselves */
+/** Whether the scopes exceed a whole limit. @param otherBytes those of the queries themselves */
 export function exceedsBudget(
-  scopes: readonly (Need & { readonly bytes?: number })[],
+  scopes: readonly { readonly needs: ScopeNeeds; readonly bytes: number }[],
   otherBytes: number,
   budget: Budget,
 ): boolean {
-  const cost = new Cost();
-  cost.bytes = otherBytes;
-  for (const { members, size, bytes = 0 } of scopes) {
-    cost.addMembers(members.length, size);
+  const cost = { ...nothing(), bytes: otherBytes };
+  for (const { needs, bytes } of scopes) {
+    addMembers(cost, memberCountOf(needs), needs[0]?.size ?? 0);
     cost.bytes += bytes;
   }
-  return cost.exceeds(budget, 1);
+  const limits = { ...autoSyncLimits, ...budget };
+  return limitNames.some((name) => name !== 'scopes' && cost[name] > limits[name]);
 }
 
-/** A query that does not fit is passed over, so it pushes out no other. @param room for so many scopes */
-export function admit(all: readonly Candidate[], held: readonly HeldScope[], budget: Budget, room: number): Admission {
-  const bytes = bytesOfMembers(held);
-  const met = needsMetBy(held);
-  const admitted: Candidate[] = [];
-  const needs = new Needs();
-  const groups = new Set<string>();
-  let total = new Cost();
-  for (const candidate of ranked(all, budget)) {
-    const cost = Object.assign(new Cost(), total);
-    const added = new Set<string>();
-    cost.bytes += candidate.bytes;
-    candidate.needs.each((family, member, least) => {
+/** Prices queries by the scopes that the device holds. */
+export class Admissions {
+  readonly #budget: Budget;
+  readonly #room: number;
+  readonly #combinesRanges: boolean;
+  readonly #met: Needs;
+  readonly #bytes = new Map<FamilyName, Map<Member, number>>();
+
+  /** @param room the number of scopes that the declared ones leave */
+  constructor(held: readonly HeldScope[], budget: Budget, room: number, combinesRanges: boolean) {
+    this.#budget = budget;
+    this.#room = room;
+    this.#combinesRanges = combinesRanges;
+    this.#met = needsMetBy(held);
+    // The store knows only the bytes of a whole scope, so its members count alike.
+    for (const { needs, bytes } of held) {
+      const each = bytes / memberCountOf(needs);
+      for (const { family, members } of needs) {
+        const known = entryOf(this.#bytes, family, () => new Map());
+        for (const member of members) known.set(member, Math.max(each, known.get(member) ?? 0));
+      }
+    }
+  }
+
+  /** A query that does not fit is passed over, so it pushes out no other. @param ranked the most important first */
+  admit(ranked: readonly Candidate[]): Admission {
+    const usual = this.#limitsAt(shares.usual);
+    const preloaded = this.#limitsAt(shares.preloaded);
+    const reserved = this.#limitsAt(shares.visits);
+    const admitted: Candidate[] = [];
+    const exceeded = new Map<string, Limit>();
+    const needs = new Needs();
+    const groups = new Set<string>();
+    const total = nothing();
+    const ofVisits = nothing();
+    for (const candidate of ranked) {
+      const isVisit = candidate.standing === 'visited';
+      const limits = isVisit || candidate.standing === 'pending' ? usual : preloaded;
+      const { cost, newGroups } = this.#priceOf(candidate, needs, groups);
+      const isReserved = (name: Limit) => isVisit && ofVisits[name] + cost[name] <= reserved[name];
+      const limit = limitNames.find(
+        (name) => cost[name] > 0 && total[name] + cost[name] > limits[name] && !isReserved(name),
+      );
+      if (limit !== undefined) {
+        exceeded.set(candidate.key, limit);
+        continue;
+      }
+      admitted.push(candidate);
+      needs.addAll(candidate.needs);
+      for (const group of newGroups) groups.add(group);
+      add(total, cost);
+      if (isVisit) add(ofVisits, cost);
+    }
+    return { admitted, needs, exceeded };
+  }
+
+  #limitsAt(share: number): Amounts {
+    const { members, windows, windowRows } = autoSyncLimits;
+    const { bytes, queries } = this.#budget;
+    const isReserve = share === shares.visits;
+    return {
+      // Queries are counted exactly, so they need no room to spare.
+      queries: isReserve ? share * queries : queries,
+      bytes: share * bytes,
+      members: share * members,
+      windows: share * windows,
+      windowRows: share * windowRows,
+      scopes: Math[isReserve ? 'floor' : 'ceil'](share * (groupsPerScope * this.#room)),
+    };
+  }
+
+  /** What a query costs beyond the needs and groups of those admitted before it. */
+  #priceOf(candidate: Candidate, admitted: Needs, groups: ReadonlySet<string>) {
+    const cost = { ...nothing(), queries: 1, bytes: candidate.bytes };
+    const newGroups = new Set<string>();
+    candidate.needs.each((family, member, needed) => {
       // A window keeps the size that it has grown to.
-      const grown = (needed: number) => Math.max(needed, met.sizeOf(family, member) ?? 0);
-      const size = grown(least);
-      const former = needs.sizeOf(family, member);
-      if (former !== undefined && grown(former) >= size) return;
-      if (former === undefined) cost.bytes += bytes.get(family)?.get(member) ?? 0;
-      else cost.addMembers(-1, grown(former));
-      cost.addMembers(1, size);
-      if (!groups.has(groupOf({ family, size }))) added.add(groupOf({ family, size }));
+      const heldSize = this.#met.sizeOf(family, member) ?? 0;
+      const size = Math.max(needed, heldSize);
+      const former = admitted.sizeOf(family, member);
+      if (former !== undefined && Math.max(former, heldSize) >= size) return;
+      if (former === undefined) cost.bytes += this.#bytes.get(family)?.get(member) ?? 0;
+      else addMembers(cost, -1, Math.max(former, heldSize));
+      addMembers(cost, 1, size);
+      const group = groupOf(family, size, this.#combinesRanges);
+      if (!groups.has(group)) newGroups.add(group);
+      cost.scopes += this.#shareOfScope(family, size, admitted);
     });
-    const hasRoom = groups.size + added.size <= Math.ceil(admittedShareOfScopes * room);
-    if (!hasRoom || admitted.length >= budget.queries || cost.exceeds(budget, admittedShare)) continue;
-    admitted.push(candidate);
-    needs.addAll(candidate.needs);
-    for (const group of added) groups.add(group);
-    total = cost;
+    cost.scopes += newGroups.size;
+    return { cost, newGroups };
   }
-  return { admitted, needs };
+
+  /** A group of ranges needs further scopes as its filters fill up. On average these are at least half full. */
+  #shareOfScope(family: FamilyName, size: number, admitted: Needs): number {
+    const range = this.#combinesRanges && size === 0 ? rangeOf(family) : undefined;
+    return range && !admitted.families.has(family)
+      ? (2 * (range.conditions + range.conditionsPerMember)) / mostConditions
+      : 0;
+  }
 }
 
-/** The members of a scope count alike. */
-function bytesOfMembers(held: readonly HeldScope[]): ReadonlyMap<FamilyName, ReadonlyMap<Member, number>> {
-  const families = new Map<FamilyName, Map<Member, number>>();
-  for (const { family, members, bytes } of held) {
-    const known = entryOf(families, family, () => new Map());
-    for (const member of members) known.set(member, Math.max(bytes / members.length, known.get(member) ?? 0));
-  }
-  return families;
-}
-
-/** What the more recent queries of one outline need. */
-class Outline {
-  readonly needs = new Needs();
-  variants = 0;
-  textFilters = 0;
-}
-
-/** Of a small budget, the variants of one query take no more. */
-const variantShare = 0.1;
-
-const filtersText = (family: FamilyName): boolean => /"(contains|startsWith)":"/.test(family);
-
-/**
- * V69. Queries in use come first, and then the most recently used. A query that reads a further member, such as another
- *      chat, is a screen. Any other is a variant, such as a filter for one keystroke, and only a few keep their rank.
- */
-function ranked(candidates: readonly Candidate[], { queries }: Budget): readonly Candidate[] {
-  const variants = Math.min(autoSyncLimits.variants, Math.ceil(variantShare * queries));
-  const recent = [...candidates].sort((a, b) => Number(b.isInUse) - Number(a.isInUse) || b.usedAt - a.usedAt);
-  const outlines = new Map<string, Outline>();
-  const front: Candidate[] = [];
-  const back: Candidate[] = [];
-  for (const candidate of recent) {
-    const outline = entryOf(outlines, candidate.outline, () => new Outline());
-    const families = [...candidate.needs.families.keys()].filter((family) => !outline.needs.families.has(family));
-    const isScreen = families.length === 0 && !outline.needs.hasAll(candidate.needs);
-    const isRetyped = outline.variants > 0 && families.some(filtersText);
-    outline.needs.addAll(candidate.needs);
-    if (isRetyped) outline.textFilters += 1;
-    else if (!isScreen) outline.variants += 1;
-    const keepsRank = isScreen || (!isRetyped && outline.variants <= variants);
-    if (candidate.isInUse || keepsRank) front.push(candidate);
-    else if (!isRetyped || outline.textFilters <= autoSyncLimits.variants) back.push(candidate);
-  }
-  return [...front, ...back];
+function add(sum: Amounts, cost: Amounts): void {
+  for (const name of limitNames) sum[name] += cost[name];
 }

@@ -1,46 +1,83 @@
-/** Makes room in a full storage by dropping kept queries with their rows. That needs no server. */
+/** Makes room in a full storage by giving up kept queries with their rows. That needs no server (V78). */
 import type { Steps } from '../../../replica/environment/turns.ts';
-import { needMetBy } from '../../device/needs/needs.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
-import type { Session } from '../session/session.ts';
-import { narrow } from './eviction.ts';
-import type { KeptQueries } from './kept-queries.ts';
-import type { Surveys } from './surveys.ts';
+import { needsOf, unionOf } from './arrangement.ts';
+import { notStored } from './errors.ts';
+import { narrow, surveyAll } from './eviction.ts';
+import { areRowsStored } from './host.ts';
+import type { Planner, PlannerOptions } from './planner.ts';
+import { rangeOf } from './ranges.ts';
+import { meetsAll } from './widening.ts';
 
 /** Each step is a commit, so a thousand queries must not take a thousand steps. */
-const droppedShare = 0.25;
+const sharePerStep = 0.25;
 
-/** @returns whether a query was dropped */
-export async function freeSpace(session: Session, kept: KeptQueries, surveys: Surveys): Promise<boolean> {
-  let hasDropped = false;
-  do {
-    const unused = [...kept.all].filter(([key]) => !kept.isInUse(key)).sort(([, a], [, b]) => a.usedAt - b.usedAt);
-    if (unused.length === 0 || session.signal.aborted) break;
-    kept.drop(unused.slice(0, Math.ceil(droppedShare * unused.length)).map(([key]) => key));
-    hasDropped = true;
+/**
+ * Gives up queries of one kind, the least recently used first, until rows have left and the storage has taken the rest.
+ * The kinds are, in this order:
+ * 1. Visited queries that no tab is using.
+ * 2. Queries in use whose rows the storage has refused. Their rows would be part of each further commit.
+ * 3. Preloaded queries that no tab is using.
+ * A call stops before the next kind, so its caller tries its commit again before anything more valuable goes.
+ * The sync does not load any of these queries again unless the app uses it anew, so repeated calls come to an end.
+ * @returns whether a query was given up
+ */
+export async function freeSpace(parts: PlannerOptions, planner: Planner): Promise<boolean> {
+  const { host, kept } = parts;
+  await host.store.reshape(() => surveyAll(kept, parts.surveys));
+  const { keys, giveUp } = leastValuable(parts, planner);
+  const formerSize = sizeOfRows(parts);
+  const hasAny = keys.length > 0;
+  while (keys.length > 0 && !host.signal.aborted) {
+    giveUp(keys.splice(0, Math.ceil(sharePerStep * keys.length)));
+    // The deletion comes first, so that no restart finds a query that claims to have rows which are gone.
     await kept.saved();
-    await session.store.reshape(() => dropUnneededRows(session, kept, surveys));
-  } while (!session.store.copy.isSaved);
-  return hasDropped;
+    await host.store.reshape(() => dropUnneededRows(parts, planner));
+    if ((await areRowsStored(host)) && sizeOfRows(parts) < formerSize) break;
+  }
+  return hasAny;
 }
 
-function* dropUnneededRows(session: Session, kept: KeptQueries, surveys: Surveys): Steps<void> {
-  const { copy } = session.store;
-  const needs = new Needs();
-  surveys.notice();
-  for (const [key, query] of kept.all) {
-    const survey = yield* surveys.of(key, query);
+function leastValuable({ host, kept, preloads, surveys }: PlannerOptions, planner: Planner) {
+  const oldestFirst = [...kept.all].sort(([, a], [, b]) => a.usedAt - b.usedAt).map(([key]) => key);
+  const unused = oldestFirst.filter((key) => !kept.isInUse(key));
+  const drop = (keys: readonly string[]) => kept.drop(keys.filter((key) => !kept.isInUse(key)));
+  const visited = unused.filter((key) => preloads.standingOf(key) === 'visited');
+  if (visited.length > 0) return { keys: visited, giveUp: drop };
+
+  const { copy } = host.store;
+  const stored = unionOf(copy.storedScopes.flatMap(needsOf));
+  const isUnstored = (key: string) =>
+    !planner.isExcluded(key) &&
+    !kept.all.get(key)?.wasSynced &&
+    !meetsAll(stored, surveys.known.get(key)?.needs ?? stored);
+  // As with the budget, the latest preload is the first to be refused.
+  const unstored = copy.isSaved ? [] : oldestFirst.filter(isUnstored).reverse();
+  const exclude = (keys: readonly string[]) => {
+    for (const key of keys) planner.exclude(key, notStored);
+    kept.setFailures({ ...kept.failures, ...Object.fromEntries(keys.map((key) => [key, notStored])) });
+  };
+  return unstored.length > 0 ? { keys: unstored, giveUp: exclude } : { keys: unused, giveUp: drop };
+}
+
+function sizeOfRows({ host: { store } }: PlannerOptions): number {
+  return store.copy.scopes.reduce((sum, { key }) => sum + store.copy.sizeOf(key), 0);
+}
+
+function* dropUnneededRows({ host, kept, surveys }: PlannerOptions, planner: Planner): Steps<void> {
+  yield* surveyAll(kept, surveys);
+  const needed = new Needs();
+  for (const key of [...kept.all.keys()].filter((one) => !planner.isExcluded(one))) {
+    const survey = surveys.known.get(key);
+    // Without an engine, nothing tells which rows are needed.
     if (survey === undefined) return;
-    needs.addAll(survey.needs);
+    survey.needs.each((family, member) => {
+      needed.addMember(family, member, 0);
+      needed.addMember(rangeOf(family)?.whole ?? family, member, 0);
+    });
   }
-  const queued = session.shown.engine?.rowsOfOutbox() ?? [];
-  const unpinned = copy.scopes.filter(
-    ({ isDerived, key, collection }) =>
-      isDerived && !queued.some((row) => row.collection === collection && copy.has(key, row.id)),
-  );
-  const remainders = unpinned.map((scope) => {
-    const { family, members } = needMetBy(scope);
-    return [scope.key, members.filter((member) => needs.has(family, member))] as const;
-  });
-  yield* narrow(session, new Map(remainders));
+  // The lists with a row that a queued mutation reads must stay (V71).
+  const { engine } = host.shown;
+  for (const need of engine?.rowsOfOutbox().flatMap((row) => engine.membersWith(row)) ?? []) needed.add(need);
+  yield* narrow(host, (_, family, member) => needed.has(family, member));
 }

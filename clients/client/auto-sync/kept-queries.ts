@@ -1,9 +1,10 @@
-/** V70. The queries that the device keeps, in the storage and in each tab, and which of them some tab is using. */
+/** The queries that the device keeps, in the storage and in each tab, and which of them some tab is using (V70). */
 import { memoized } from '../../../common/memoized.ts';
 import { sha256Hex } from '../../../common/sha256.ts';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';
+import { Lock } from '../../connection/lock.ts';
 import { newKey } from '../../connection/random.ts';
-import type { GraphQLAnswerError } from '../../connection/request-error.ts';
+import { finalErrors, type GraphQLAnswerError } from '../../connection/request-error.ts';
 import type { IdRead } from '../../device/reads.ts';
 import { sameJson } from '../../device/results.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
@@ -14,9 +15,9 @@ interface StoredQuery {
   readonly body: RequestBody;
   /** In milliseconds since 1970. */
   readonly usedAt: number;
-  /** Those within the server's values. */
+  /** The documents within the server's values for the query. The device syncs these too. */
   readonly documents: readonly IdRead[];
-  /** Whether the device has ever had all that the query needs. */
+  /** Whether the storage has had all that the query needs, and the query has kept its scopes since. */
   readonly wasSynced: boolean;
 }
 
@@ -31,7 +32,12 @@ interface TabMessage {
   readonly tab: string;
   readonly inUse: readonly string[];
   readonly changes?: readonly (readonly [key: string, query: StoredQuery | undefined])[];
+  /** Older tabs read only this. It also lists the queries whose scopes they would not recognize. */
   readonly failures?: Failures | undefined;
+  /** Takes the place of `failures`. */
+  readonly actualFailures?: Failures | undefined;
+  /** A tab of an older release leaves this out. */
+  readonly combinesRanges?: true;
   /** Asks the other tabs what they use. */
   readonly isNew?: true;
 }
@@ -41,15 +47,18 @@ export interface KeptQueriesOptions {
   readonly device: string;
   readonly signal: AbortSignal;
   changed(): void;
-  dropped(keys: readonly string[]): void;
+  /** Is called just before the queries leave `all`. */
+  dropping(keys: readonly string[]): void;
 }
 
 const prefix = 'kept ';
 
 const announcementMilliseconds = 30_000;
 
-/** A tab may be killed. A browser runs the timers of a hidden tab once a minute. */
+/** A killed tab cannot end its uses, so they expire. A browser runs the timers of a hidden tab only once a minute. */
 const leaseMilliseconds = 150_000;
+
+const unrecognized = finalErrors('PAYLOAD_TOO_LARGE', 'autoSync: this page is too old for so many ranges: reload it');
 
 const hashOfText = memoized(({ loc }: ClientRequest['document']) => sha256Hex(loc?.source.body ?? ''));
 
@@ -64,6 +73,11 @@ export const storedBytesOf = memoized((query: KeptQuery) => JSON.stringify(store
 export class KeptQueries {
   readonly all = new Map<string, KeptQuery>();
   failures: Failures = {};
+  /** Whether the stored queries have been read. */
+  isLoaded = false;
+  /** Whether this tab has ever heard another one, and one of an older release. */
+  hasOtherTab = false;
+  hasOlderTab = false;
   readonly #options: KeptQueriesOptions;
   readonly #tab = newKey();
   readonly #tell: TellTabs<TabMessage>;
@@ -71,8 +85,8 @@ export class KeptQueries {
   readonly #uses = new Map<string, number>();
   readonly #otherTabs = new Map<string, { readonly inUse: ReadonlySet<string>; readonly until: number }>();
   readonly #unsaved = new Set<string>();
-  /** Settles with the error of the storage, if the last task had one. */
-  #tasks: Promise<unknown> = Promise.resolve();
+  readonly #storageCalls = new Lock();
+  #unrecognizedKeys: readonly string[] = [];
   #lastUse = 0;
 
   constructor(options: KeptQueriesOptions) {
@@ -80,9 +94,9 @@ export class KeptQueries {
     this.#options = options;
     this.#tell = joinTabs<TabMessage>(`tideline kept ${device}`, (message) => this.#hear(message), signal);
     const timer = setInterval(() => this.#uses.size > 0 && this.#announce({}), announcementMilliseconds);
-    // Node may end meanwhile.
+    // The timer must not keep Node running.
     timer.unref?.();
-    const leave = () => this.#tell({ tab: this.#tab, inUse: [] });
+    const leave = () => this.#tell({ tab: this.#tab, inUse: [], combinesRanges: true });
     globalThis.addEventListener?.('pagehide', leave, { signal });
     signal.addEventListener('abort', () => {
       clearInterval(timer);
@@ -91,23 +105,24 @@ export class KeptQueries {
     storage.onEnd((end) => end === 'lost' && this.#save(...this.all.keys()));
   }
 
-  /** Becomes what the storage has, but for unsaved changes. @returns false if the storage fails */
-  async load(): Promise<boolean> {
+  /** Takes over the stored queries, but keeps unsaved changes. @returns false if the storage fails */
+  load(): Promise<boolean> {
     this.#announce({ isNew: true });
-    this.#inTurn(async () => {
+    const read = async () => {
       const known = [...this.all.keys()];
       const found = await this.#options.storage.read(prefix);
       const keys = new Set([...known, ...Array.from(found.keys(), (key) => key.slice(prefix.length))]);
       // Only this file writes these entries.
       this.#take(Array.from(keys, (key) => [key, found.get(prefix + key) as StoredQuery | undefined]));
-    });
-    return (await this.#tasks) === undefined;
+      this.isLoaded = true;
+      return true;
+    };
+    return this.#storageCalls.run(read).catch(() => false);
   }
 
-  /** Resolves once all changes so far are stored, or with the error of the storage. */
+  /** Resolves once all changes so far are stored, or with the error of the storage. The next call tries again. */
   saved(): Promise<unknown> {
-    this.#inTurn(() => this.#write());
-    return this.#tasks;
+    return this.#storageCalls.run(() => this.#write()).catch((error: unknown) => error);
   }
 
   isInUse(key: string): boolean {
@@ -118,7 +133,7 @@ export class KeptQueries {
     return false;
   }
 
-  /** @returns the end of the use */
+  /** @returns the function that ends the use */
   use(request: ClientRequest): () => void {
     const key = keyOfQuery(request);
     const count = (change: number) => {
@@ -144,24 +159,27 @@ export class KeptQueries {
     this.#save(key);
   }
 
-  markSynced(key: string): void {
+  setSynced(key: string, wasSynced: boolean): void {
     const query = this.all.get(key);
-    if (query === undefined || query.wasSynced) return;
-    this.all.set(key, { ...query, wasSynced: true });
+    if (query === undefined || query.wasSynced === wasSynced) return;
+    this.all.set(key, { ...query, wasSynced });
     this.#saveQuietly(key);
   }
 
   drop(keys: readonly string[]): void {
     if (keys.length === 0) return;
+    this.#options.dropping(keys);
     for (const key of keys) this.all.delete(key);
     this.#save(...keys);
-    this.#options.dropped(keys);
   }
 
-  setFailures(failures: Failures): void {
-    if (sameJson(failures, this.failures)) return;
-    this.failures = failures;
-    this.#announce({ failures });
+  /** @param unrecognizedKeys the synced queries for which an older tab must not wait */
+  setFailures(actualFailures: Failures, unrecognizedKeys = this.#unrecognizedKeys): void {
+    if (sameJson([actualFailures, unrecognizedKeys], [this.failures, this.#unrecognizedKeys])) return;
+    const failures = { ...Object.fromEntries(unrecognizedKeys.map((key) => [key, unrecognized])), ...actualFailures };
+    this.failures = actualFailures;
+    this.#unrecognizedKeys = unrecognizedKeys;
+    this.#announce({ failures, actualFailures });
     this.#options.changed();
   }
 
@@ -170,49 +188,62 @@ export class KeptQueries {
     this.#options.changed();
   }
 
-  /** For a change that needs no new plan. */
+  /** Stores a change that needs no new plan. */
   #saveQuietly(...keys: readonly string[]): void {
     for (const key of keys) this.#unsaved.add(key);
     void this.saved();
   }
 
+  /** Deletions have a transaction of their own, because a full storage still takes one that writes nothing. */
   async #write(): Promise<void> {
+    await this.#writeSome([...this.#unsaved].filter((key) => !this.all.has(key)));
+    await this.#writeSome([...this.#unsaved]);
+  }
+
+  async #writeSome(keys: readonly string[]): Promise<void> {
     const { storage, signal } = this.#options;
-    if (this.#unsaved.size === 0 || signal.aborted) return;
-    const written = Array.from(this.#unsaved, (key) => [key, this.all.get(key)] as const);
+    if (keys.length === 0 || signal.aborted) return;
+    const written = keys.map((key) => [key, this.all.get(key)] as const);
     const changes = written.map(([key, query]) => [key, query && storedOf(query)] as const);
     const entries = new Map(changes.map(([key, query]) => [prefix + key, query]));
     await storage.update([], () => entries, { durability: 'relaxed' }).finally(() => this.#announce({ changes }));
     for (const [key, query] of written) if (this.all.get(key) === query) this.#unsaved.delete(key);
   }
 
-  #inTurn(task: () => Promise<void>): void {
-    this.#tasks = this.#tasks.then(task).catch((error: unknown) => error);
-  }
-
   #announce(more: Omit<TabMessage, 'tab' | 'inUse'>): void {
-    this.#tell({ tab: this.#tab, inUse: [...this.#uses.keys()], ...more });
+    this.#tell({ tab: this.#tab, inUse: [...this.#uses.keys()], combinesRanges: true, ...more });
   }
 
-  #hear({ tab, inUse, changes = [], failures = this.failures, isNew }: TabMessage): void {
+  #hear({ tab, inUse, changes = [], failures, actualFailures, combinesRanges, isNew }: TabMessage): void {
     this.#otherTabs.set(tab, { inUse: new Set(inUse), until: performance.now() + leaseMilliseconds });
-    this.failures = failures;
-    if (isNew) this.#announce({});
+    this.hasOtherTab = true;
+    this.hasOlderTab ||= !combinesRanges;
+    this.failures = actualFailures ?? failures ?? this.failures;
+    if (isNew) {
+      this.#announce({});
+      // The next plan then tells the new tab, too.
+      this.#unrecognizedKeys = [];
+    }
     this.#take(changes);
   }
 
   #take(changes: NonNullable<TabMessage['changes']>): void {
     const dropped: string[] = [];
-    for (const [key, stored] of changes) {
-      if (this.#unsaved.has(key)) continue;
+    for (const [key, stored] of changes.filter(([one]) => !this.#unsaved.has(one))) {
       this.#lastUse = Math.max(this.#lastUse, stored?.usedAt ?? 0);
       if (stored) this.all.set(key, { ...stored, request: this.all.get(key)?.request ?? requestIn(stored.body) });
-      // The leader had not heard of this use yet.
-      else if (this.#uses.has(key)) this.#save(key);
-      else if (this.all.delete(key)) dropped.push(key);
+      else if (this.#uses.has(key)) this.#keepAgain(key);
+      else if (this.all.has(key)) dropped.push(key);
     }
-    if (dropped.length > 0) this.#options.dropped(dropped);
+    if (dropped.length > 0) this.#options.dropping(dropped);
+    for (const key of dropped) this.all.delete(key);
     this.#options.changed();
+  }
+
+  /** The leader has dropped a query, and perhaps its rows, before it heard that this tab uses the query. */
+  #keepAgain(key: string): void {
+    this.setSynced(key, false);
+    this.#save(key);
   }
 }
 

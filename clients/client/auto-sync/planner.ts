@@ -1,65 +1,95 @@
-/** Decides, in the tab that syncs, which derived scopes the device follows. docs/internals/auto-sync.md */
-import { Kind, print, visit } from 'graphql';
+/** Decides, in the leader, which derived scopes the device follows. docs/internals/auto-sync.md */
 import { syncLimits } from '../../../common/limits/devices.ts';
-import { memoized } from '../../../common/memoized.ts';
-import { finalErrors, type GraphQLAnswerError, type RequestError } from '../../connection/request-error.ts';
-import { type FamilyName, type Need, needMetBy } from '../../device/needs/needs.ts';
-import { Needs, scopeFor } from '../../device/needs/planned-needs.ts';
-import type { ClientRequest } from '../api/requests.ts';
+import type { RequestError } from '../../connection/request-error.ts';
+import type { FamilyName } from '../../device/needs/needs.ts';
+import { Needs } from '../../device/needs/planned-needs.ts';
 import { nameOf, type ScopeName } from '../rows/scopes.ts';
-import type { Session } from '../session/session.ts';
-import { additions, type HeldScope, needsMetBy, replacements, type UsedScope, withUses } from './arrangement.ts';
-import { admit, type Candidate, exceedsBudget } from './budget.ts';
+import {
+  additions,
+  type HeldScope,
+  type MergeOptions,
+  memberCountOf,
+  needsMetBy,
+  needsOf,
+  replacements,
+  type ScopeNeeds,
+  type UsedScope,
+  unionOf,
+  withUses,
+} from './arrangement.ts';
+import { type Admission, Admissions, exceedsBudget } from './budget.ts';
+import { crowdedOut, type Errors, exceedsAlone, tooManyRows } from './errors.ts';
+import { scopesOfOutbox } from './eviction.ts';
+import type { SyncHost } from './host.ts';
 import { type KeptQueries, storedBytesOf } from './kept-queries.ts';
 import type { Budget } from './options.ts';
+import type { Preloads } from './preloads.ts';
+import { scopeMeeting } from './ranges.ts';
+import { type Candidate, ranked } from './ranking.ts';
 import type { Surveys } from './surveys.ts';
+import { countRanges, Widening } from './widening.ts';
 
 export interface PlannerOptions {
-  readonly session: Session;
+  readonly host: SyncHost;
   readonly kept: KeptQueries;
+  readonly preloads: Preloads;
   readonly surveys: Surveys;
   readonly budget: Budget;
-  /** What others store for a query. */
+  /** The sync refuses a derived scope with more rows. */
+  readonly mostRows: number;
+  /** The size of the server's values that are stored for a query. */
   bytesOf(key: string): number;
+  /** Asks for another plan. */
+  changed(): void;
 }
 
-type Errors = readonly GraphQLAnswerError[];
+/** A query that does not fit. It stays out, or it would load and leave again and again. */
+interface Exclusion {
+  readonly errors: Errors;
+  /** The queries in use that have crowded it out. It gets another chance when one of them ends. */
+  readonly rivals: readonly string[];
+  /** A visit also gets another chance when the app preloads it. */
+  readonly wasVisit: boolean;
+}
 
-const overBudget = finalErrors(
-  'PAYLOAD_TOO_LARGE',
-  'autoSync: this query does not fit the budget: give its lists a smaller `first`, raise the budget, or name its rows in `sync`',
-);
+/** What one plan starts from. */
+interface Situation {
+  readonly held: readonly HeldScope[];
+  readonly loaded: readonly HeldScope[];
+  /** What the loaded scopes provide. */
+  readonly met: Needs;
+  /** The number of scopes that the declared ones leave. */
+  readonly room: number;
+  readonly combinesRanges: boolean;
+  readonly candidates: readonly Candidate[];
+  readonly admissions: Admissions;
+  readonly admission: Admission;
+}
 
 /** From this share of its scopes on, a device merges any two. */
 const crowdedShare = 0.8;
 
-const noValue = () => ({ kind: Kind.NULL });
-
-/** A query without its strings, numbers and aliases, because an app may put its values into the text. */
-const outlineOf = memoized((document: ClientRequest['document']) =>
-  print(
-    visit(document, {
-      StringValue: noValue,
-      IntValue: noValue,
-      FloatValue: noValue,
-      Field: { leave: (field) => ({ ...field, alias: undefined }) },
-    }),
-  ),
-);
+/**
+ * Up to so many ranges, and so many pages of ranges, each has a scope of its own. A tab of an older release does not
+ * recognize its needs in a combined scope, so beside such a tab the device combines as late as it can.
+ */
+const fewRanges = { all: 6, windows: 24, besideOlderTab: 50 };
 
 export class Planner {
   /** Whether the device has all that its queries need, or cannot get it. */
   isSettled = false;
+  /** The keys of the queries that the last plan has admitted, and whose scopes were all loaded. */
+  ready: ReadonlySet<string> = new Set();
   readonly #options: PlannerOptions;
   /** Oldest first. */
-  #wanted = new Map<ScopeName, Need>();
-  /** These get no further scope until the next connection. */
+  #wanted = new Map<ScopeName, ScopeNeeds>();
+  /** The families that the server has refused. They get no further scope until the next connection. */
   readonly #refused = new Map<FamilyName, Errors>();
-  /**
-   * By the key of a query that does not fit, those in use that have crowded it out. The query stays out until its own
-   * use or one of theirs ends, or it would load again and again.
-   */
-  readonly #unfit = new Map<string, readonly string[]>();
+  readonly #excluded = new Map<string, Exclusion>();
+  /** By key, the needs of the queries whose windows the last plan has widened to whole ranges. */
+  readonly #widened = new Map<string, Needs>();
+  /** The keys of the queries whose whole ranges have not fitted, so that they keep their windows. */
+  readonly #tooWide = new Set<string>();
 
   constructor(options: PlannerOptions) {
     this.#options = options;
@@ -69,129 +99,276 @@ export class Planner {
     return [...this.#wanted.keys()];
   }
 
-  get held(): readonly HeldScope[] {
-    const { shown, store } = this.#options.session;
-    const keys = new Map(shown.scopes.map((scope) => [nameOf(scope), scope.key]));
-    return Array.from(this.#wanted, ([name, need]) => {
-      const key = keys.get(name);
-      return { ...need, name, key, bytes: key === undefined ? 0 : store.copy.charactersOf(key) + name.length };
-    });
-  }
-
-  exceedsBudget(added: readonly Need[] = []): boolean {
+  exceedsBudget(added: readonly ScopeNeeds[] = []): boolean {
     const { kept, bytesOf, budget } = this.#options;
     let bytes = 0;
     for (const [key, query] of kept.all) bytes += storedBytesOf(query) + bytesOf(key);
-    return exceedsBudget([...this.held, ...added], bytes, budget);
+    return exceedsBudget([...this.#held(), ...added.map((needs) => ({ needs, bytes: 0 }))], bytes, budget);
   }
 
-  /** Begins with the stored scopes. */
+  /** Starts over from the scopes of the store. */
   begin(): void {
-    const stored = this.#options.session.store.copy.scopes.filter(({ isDerived }) => isDerived);
-    this.#wanted = new Map(stored.map((scope) => [nameOf(scope), needMetBy(scope)]));
+    const stored = this.#options.host.store.copy.scopes.filter(({ isDerived }) => isDerived);
+    this.#wanted = new Map(stored.map((scope) => [nameOf(scope), needsOf(scope)]));
     this.isSettled = false;
+    this.ready = new Set();
   }
 
   refuse(name: ScopeName, { code, errors }: RequestError): void {
+    const { surveys, mostRows } = this.#options;
     const refused = this.#wanted.get(name);
     if (refused === undefined) return;
     this.#wanted.delete(name);
-    const lost = needsMetBy(additions(this.held, needsMetBy([refused])));
-    if (code !== 'PAYLOAD_TOO_LARGE' || lost.families.size === 0) this.#refused.set(refused.family, errors);
-    else
-      for (const [key, { needs }] of this.#options.surveys.known)
-        if (needs.some((family, member, size) => lost.sizeOf(family, member) === size)) this.#unfit.set(key, []);
+    const lost = unionOf(additions(needsMetBy(this.#held()), unionOf(refused), false).flat());
+    if (code !== 'PAYLOAD_TOO_LARGE' || lost.families.size === 0) {
+      for (const { family } of refused) this.#refused.set(family, errors);
+      return;
+    }
+    for (const [key, survey] of surveys.known) {
+      const needs = this.#widened.get(key) ?? survey.needs;
+      if (needs.some((family, member, size) => lost.sizeOf(family, member) === size))
+        this.#passOver(key, tooManyRows(mostRows), []);
+    }
   }
 
-  /** The next connection may meet another deploy. */
+  /** The next connection may reach a server with other definitions. */
   forgetRefusals(): void {
     this.#refused.clear();
   }
 
+  /** Stops syncing a query until its use ends. The server answers it meanwhile. */
+  exclude(key: string, errors: Errors, rivals: readonly string[] = []): void {
+    const { kept, preloads } = this.#options;
+    this.#excluded.set(key, { errors, rivals, wasVisit: preloads.standingOf(key) === 'visited' });
+    kept.setSynced(key, false);
+    preloads.noteDropped([key]);
+  }
+
+  isExcluded(key: string): boolean {
+    return this.#excluded.has(key);
+  }
+
   /**
-   * @param knowsAll whether the stored queries are read. Until then, no scope may go.
+   * @param knowsAll whether the stored queries have been read. Until then, no scope may go.
    * @returns the loaded scopes that must give up their unused members at once
    */
   plan(knowsAll: boolean): readonly UsedScope[] {
-    const { kept, surveys, budget, session } = this.#options;
-    const { held } = this;
-    const room = Math.max(0, syncLimits.scopes - session.declaredScopes.length);
-    for (const [key, rivals] of this.#unfit) if (!rivals.every((rival) => kept.isInUse(rival))) this.#unfit.delete(key);
-    const candidates = this.#candidates();
-    const { admitted, needs } = admit(candidates, held, budget, room);
-    const isAsked = ({ family }: Need) => !this.#refused.has(family);
+    const { kept, surveys, changed } = this.#options;
+    const situation = this.#assess();
+    const { loaded, met, admission } = situation;
     const isComplete = knowsAll && [...kept.all.keys()].every((key) => surveys.known.has(key));
-    const loaded = held.filter(({ key }) => key !== undefined);
     const isCurrent = [...kept.all].every(([key, query]) => surveys.isCurrent(key, query));
-    const hasAll = !additions(loaded, needs).some(isAsked);
-    const added = additions(held, needs).filter(isAsked);
-    const isCrowded = held.length + added.length > crowdedShare * room;
-    if (isComplete) this.#leaveOut(candidates, admitted, (one) => admit([one], held, budget, room).admitted.length > 0);
-    const mustShrink = isComplete && this.exceedsBudget(added);
-    // A query that lacks a page does not know yet which of the present scopes it needs below that page.
-    const mayTidy = isComplete && ((hasAll && isCurrent) || isCrowded || mustShrink);
-    const scopes = mayTidy ? this.#unpinned(withUses(held, needs)) : [];
-    for (const { name, used } of scopes) if (used.length === 0) this.#wanted.delete(name);
-    const isQuiet = loaded.length === held.length && this.#wanted.size === held.length;
-    const replacement = isQuiet && !mustShrink ? [...replacements(scopes, isCrowded)].find(isAsked) : undefined;
-    const asked = replacement ? [replacement, ...added] : added;
-    const fitting = asked.slice(0, Math.max(0, room - this.#wanted.size));
-    for (const need of fitting) this.#wanted.set(nameOf(scopeFor(need)), need);
-    const isStuck = this.#wanted.size > room || (isQuiet && added.length > 0 && fitting.length === 0);
-    if (isComplete && isStuck) this.#leaveOut(admitted, admitted.slice(0, -1), () => true);
-    this.#report(admitted);
-    const oversized = mustShrink && this.exceedsBudget() ? scopes.filter(hasUnused) : [];
-    this.isSettled = isCurrent && hasAll && isQuiet && fitting.length + oversized.length === 0;
+    const hasAll = isCurrent && !this.#awaitsScope(admission.needs, met);
+    const tooWideCount = this.#tooWide.size;
+    if (isComplete) this.#leaveOut(situation);
+    const { isIdle, oversized } = this.#arrange(situation, isComplete, hasAll);
+    const hasFallenBack = this.#tooWide.size > tooWideCount;
+    this.#report(admission.admitted, loaded);
+    this.ready = new Set(isComplete ? this.#readyAmong(admission.admitted, met) : []);
+    this.isSettled = hasAll && isIdle && !hasFallenBack;
+    if (hasFallenBack) changed();
     return oversized;
   }
 
-  #candidates(): readonly Candidate[] {
-    const { kept, surveys, bytesOf } = this.#options;
-    return [...kept.all].flatMap(([key, query]) => {
-      const needs = surveys.known.get(key)?.needs ?? new Needs();
-      const outline = outlineOf(query.request.document);
-      const bytes = storedBytesOf(query) + bytesOf(key);
-      return this.#unfit.has(key)
-        ? []
-        : { key, outline, usedAt: query.usedAt, isInUse: kept.isInUse(key), needs, bytes };
+  /**
+   * Adds, merges and lets go of scopes.
+   * @param isComplete whether each kept query has been surveyed @param hasAll whether no query waits for a scope
+   */
+  #arrange(situation: Situation, isComplete: boolean, hasAll: boolean) {
+    const { held, loaded, room, combinesRanges, admission } = situation;
+    const added = this.#additionsFor(situation);
+    const isCrowded = held.length + added.length > crowdedShare * room;
+    const mustShrink = isComplete && this.exceedsBudget(added);
+    // A query that lacks a page does not know yet which of the present scopes it needs below that page.
+    const mayTidy = isComplete && (hasAll || isCrowded || mustShrink);
+    const scopes = mayTidy ? this.#tidy(situation) : [];
+    const isQuiet = loaded.length === held.length && this.#wanted.size === held.length;
+    const merged = isQuiet && !mustShrink ? this.#replacement(scopes, { isCrowded, combinesRanges }) : [];
+    const hasAdded = this.#want([...merged, ...added], room);
+    const isStuck = this.#wanted.size > room || (isQuiet && added.length > 0 && !hasAdded);
+    if (isComplete && isStuck) this.#leaveOutLast(admission.admitted);
+    const oversized = mustShrink ? this.#oversized(scopes) : [];
+    return { isIdle: isQuiet && !hasAdded && oversized.length === 0, oversized };
+  }
+
+  #held(): readonly HeldScope[] {
+    const { shown, store } = this.#options.host;
+    const keys = new Map(shown.scopes.map((scope) => [nameOf(scope), scope.key]));
+    return Array.from(this.#wanted, ([name, needs]) => {
+      const key = keys.get(name);
+      return { name, needs, key, bytes: key === undefined ? 0 : store.copy.charactersOf(key) + name.length };
     });
   }
 
-  #leaveOut(
-    candidates: readonly Candidate[],
-    admitted: readonly Candidate[],
-    fitsAlone: (one: Candidate) => boolean,
-  ): void {
+  #assess(): Situation {
+    const { host, kept, budget } = this.#options;
+    const held = this.#held();
+    const room = Math.max(0, syncLimits.scopes - host.declaredScopes.length);
+    this.#readmit();
+    const surveyed = ranked(this.#candidates(), budget);
+    const ranges = countRanges(surveyed);
+    // Declared scopes may leave little room.
+    const few = (usual: number) => ((kept.hasOlderTab ? fewRanges.besideOlderTab : usual) * room) / syncLimits.scopes;
+    const combinesRanges = ranges.all > few(fewRanges.all);
+    this.#widened.clear();
+    const candidates = ranges.windows > few(fewRanges.windows) ? this.#widen(surveyed, held) : surveyed;
+    const admissions = new Admissions(held, budget, room, combinesRanges);
+    const admission = admissions.admit(candidates);
+    const loaded = held.filter(({ key }) => key !== undefined);
+    return { held, loaded, met: needsMetBy(loaded), room, combinesRanges, candidates, admissions, admission };
+  }
+
+  #readmit(): void {
+    const { kept, preloads } = this.#options;
+    for (const [key, { rivals, wasVisit }] of this.#excluded) {
+      const isPromoted = wasVisit && preloads.standingOf(key) === 'pending';
+      if (isPromoted || !rivals.every((rival) => kept.isInUse(rival))) this.#excluded.delete(key);
+    }
+    for (const key of this.#tooWide) if (!kept.all.has(key)) this.#tooWide.delete(key);
+  }
+
+  #candidates(): readonly Candidate[] {
+    const { kept, preloads, surveys, bytesOf } = this.#options;
+    return [...kept.all]
+      .filter(([key]) => !this.#excluded.has(key))
+      .map(([key, query]) => ({
+        key,
+        document: query.request.document,
+        standing: preloads.standingOf(key),
+        usedAt: query.usedAt,
+        isInUse: kept.isInUse(key),
+        needs: surveys.known.get(key)?.needs ?? new Needs(),
+        bytes: storedBytesOf(query) + bytesOf(key),
+      }));
+  }
+
+  #widen(candidates: readonly Candidate[], held: readonly HeldScope[]): readonly Candidate[] {
+    const widening = new Widening(needsMetBy(held), this.#options.host.shown.scopes);
+    return candidates.map((candidate) => {
+      const wide = this.#tooWide.has(candidate.key) ? candidate : widening.apply(candidate);
+      if (wide !== candidate) this.#widened.set(wide.key, wide.needs);
+      return wide;
+    });
+  }
+
+  #isAsked(family: FamilyName): boolean {
+    return !this.#refused.has(family);
+  }
+
+  #additionsFor({ held, admission, combinesRanges }: Situation): readonly ScopeNeeds[] {
+    const asked = new Needs();
+    for (const [family, sizes] of admission.needs.families)
+      if (this.#isAsked(family)) asked.families.set(family, sizes);
+    return additions(needsMetBy(held), asked, combinesRanges);
+  }
+
+  /** Excludes the queries that were not admitted, and drops those of them that no tab is using. */
+  #leaveOut({ candidates, admissions, admission: { admitted, exceeded } }: Situation): void {
+    const { budget } = this.#options;
+    const rivals = keysInUse(admitted);
+    for (const candidate of candidates) {
+      const { key, isInUse } = candidate;
+      const limit = exceeded.get(key);
+      if (limit === undefined) continue;
+      const alone = admissions.admit([candidate]).exceeded.get(key);
+      // Windows have fewer rows than their ranges, but they do not help against any other limit.
+      if (limit !== 'bytes') this.#widened.delete(key);
+      if (alone) this.#passOver(key, exceedsAlone(alone, budget), []);
+      else this.#passOver(key, crowdedOut(limit, budget), isInUse ? rivals : []);
+    }
+    this.#dropUnused(new Set(candidates.map(({ key }) => key)));
+  }
+
+  /** The scopes have run out although the estimate has admitted all these queries. */
+  #leaveOutLast(admitted: readonly Candidate[]): void {
+    const last = admitted.at(-1);
+    const rivals = last?.isInUse ? keysInUse(admitted.slice(0, -1)) : [];
+    if (last) this.exclude(last.key, crowdedOut('scopes', this.#options.budget), rivals);
+    this.#dropUnused();
+  }
+
+  /** A query whose whole ranges do not fit is tried with its windows first. */
+  #passOver(key: string, errors: Errors, rivals: readonly string[]): void {
+    if (this.#widened.has(key)) this.#tooWide.add(key);
+    else this.exclude(key, errors, rivals);
+  }
+
+  /** @param ranked the keys that the ranking has found worth keeping */
+  #dropUnused(ranked?: ReadonlySet<string>): void {
     const { kept } = this.#options;
-    const fitting = new Set(admitted);
-    const rivals = admitted.filter(({ isInUse }) => isInUse).map(({ key }) => key);
-    for (const candidate of candidates)
-      if (!fitting.has(candidate))
-        this.#unfit.set(candidate.key, candidate.isInUse && fitsAlone(candidate) ? rivals : []);
-    const unused = [...this.#unfit.keys()].filter((key) => !kept.isInUse(key));
-    for (const key of unused) this.#unfit.delete(key);
-    kept.drop(unused);
+    const isLeftOut = (key: string) => this.#excluded.has(key) || ranked?.has(key) === false;
+    kept.drop([...kept.all.keys()].filter((key) => isLeftOut(key) && !kept.isInUse(key)));
+    for (const key of this.#excluded.keys()) if (!kept.all.has(key)) this.#excluded.delete(key);
   }
 
-  /** V71. Leaves out the newest scope with each row that a queued operation reads. */
-  #unpinned(scopes: readonly UsedScope[]): readonly UsedScope[] {
-    const { shown, store } = this.#options.session;
-    const pinned = new Set<string | undefined>();
-    const followed = shown.scopes.filter((scope) => !scope.isDerived || this.#wanted.has(nameOf(scope)));
-    for (const { collection, id } of shown.engine?.rowsOfOutbox() ?? [])
-      pinned.add(followed.findLast((scope) => scope.collection === collection && store.copy.has(scope.key, id))?.key);
-    return scopes.filter(({ key }) => key === undefined || !pinned.has(key));
+  /** Lets go of the scopes that nothing needs. @returns all scopes that may be replaced */
+  #tidy({ held, met, admission }: Situation): readonly UsedScope[] {
+    const { host, surveys } = this.#options;
+    const needed = new Needs();
+    needed.addAll(admission.needs);
+    // A query keeps its windows until its whole ranges have loaded.
+    for (const [key, needs] of this.#widened)
+      if (!met.hasAll(needs)) needed.addAll(surveys.known.get(key)?.needs ?? needs);
+    const followed = host.shown.scopes.filter((scope) => !scope.isDerived || this.#wanted.has(nameOf(scope)));
+    const pinned = scopesOfOutbox(host, followed);
+    const scopes = withUses(held, needed).filter(({ key }) => key === undefined || !pinned.has(key));
+    for (const { name, used } of scopes) if (used.length === 0) this.#wanted.delete(name);
+    return scopes;
   }
 
-  #report(admitted: readonly Candidate[]): void {
+  /** One at a time, because the device has a union beside its parts until it has loaded. */
+  #replacement(scopes: readonly UsedScope[], options: MergeOptions): readonly ScopeNeeds[] {
+    for (const needs of replacements(scopes, options))
+      if (needs.every(({ family }) => this.#isAsked(family))) return [needs];
+    return [];
+  }
+
+  /** @returns whether any of the scopes has found room */
+  #want(scopes: readonly ScopeNeeds[], room: number): boolean {
+    const fitting = scopes.slice(0, Math.max(0, room - this.#wanted.size));
+    for (const needs of fitting) this.#wanted.set(nameOf(scopeMeeting(needs)), needs);
+    return fitting.length > 0;
+  }
+
+  #oversized(scopes: readonly UsedScope[]): readonly UsedScope[] {
+    const hasUnused = ({ key, used, needs }: UsedScope) =>
+      key !== undefined && memberCountOf(used) < memberCountOf(needs);
+    return this.exceedsBudget() ? scopes.filter(hasUnused) : [];
+  }
+
+  #awaitsScope(needs: Needs, met: Needs): boolean {
+    return needs.some((family, member, size) => this.#isAsked(family) && !met.has(family, member, size));
+  }
+
+  #readyAmong(admitted: readonly Candidate[], met: Needs): readonly string[] {
+    const { kept, surveys } = this.#options;
+    const isReady = ({ key, needs }: Candidate) => {
+      const query = kept.all.get(key);
+      const isMet = query !== undefined && surveys.isCurrent(key, query) && surveys.known.get(key)?.isMet === true;
+      return isMet && !this.#awaitsScope(needs, met);
+    };
+    return admitted.filter(isReady).map(({ key }) => key);
+  }
+
+  /** Tells all tabs which queries get no scopes, so that none of them waits for these. */
+  #report(admitted: readonly Candidate[], loaded: readonly HeldScope[]): void {
     const { kept, surveys } = this.#options;
     const failures: Record<string, Errors> = {};
-    for (const [family, errors] of this.#refused)
-      for (const { key, needs } of admitted)
-        if (needs.families.has(family) && !surveys.known.get(key)?.isMet) failures[key] = errors;
-    for (const key of this.#unfit.keys()) failures[key] = overBudget;
-    kept.setFailures(failures);
+    for (const { key, needs } of this.#refused.size > 0 ? admitted : []) {
+      const errors = [...needs.families.keys()].map((family) => this.#refused.get(family)).find(Boolean);
+      if (errors && !surveys.known.get(key)?.isMet) failures[key] = errors;
+    }
+    for (const [key, { errors }] of this.#excluded) failures[key] = errors;
+    kept.setFailures(failures, kept.hasOlderTab ? this.#unrecognized(loaded) : []);
+  }
+
+  /** The keys of the queries whose needs an older tab would await for ever, because only combined scopes meet them. */
+  #unrecognized(loaded: readonly HeldScope[]): readonly string[] {
+    const recognized = needsMetBy(loaded.filter(({ needs }) => needs.length === 1));
+    const surveys = [...this.#options.surveys.known];
+    return surveys.filter(([, { isMet, needs }]) => isMet && !recognized.hasAll(needs)).map(([key]) => key);
   }
 }
 
-const hasUnused = ({ key, used, members }: UsedScope): boolean => key !== undefined && used.length < members.length;
+const keysInUse = (candidates: readonly Candidate[]): readonly string[] =>
+  candidates.filter(({ isInUse }) => isInUse).map(({ key }) => key);

@@ -1,31 +1,32 @@
 /**
- * V89. With `autoSync`, the server's last answer to a query is in memory until the query's scopes have loaded. The
- *      values of its remaining holes are then stored, but only those whose documents are all rows on the device.
- * V90. A value goes with one of these rows, with its query, and with one of the user's grants.
+ * Keeps the values that only the server can compute, such as counts and searches, for the queries of `autoSync`.
+ * The server's last answer to a query stays in memory until the query's scopes have loaded. Then the values that the
+ * rows cannot give are stored, but only if all documents within them are rows on the device (V89). A stored value is
+ * deleted with any of these rows, with its query, and when the user loses a grant (V90).
  */
+import { ignore } from '../../../common/ignore.ts';
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
+import { Lock } from '../../connection/lock.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import type { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { ServerValues } from '../../device/values/server-values.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
-import type { Session } from '../session/session.ts';
+import type { ValuesHost } from './host.ts';
 import { RefreshQueue } from './refresh-queue.ts';
 import type { StoredValues } from './stored-values.ts';
 
-/** Between two rounds of storing, as a live query may change many times a second. */
+/** The pause between two rounds of storing, because a live query may change many times a second. */
 const restMilliseconds = 250;
 
-const ignore = (): void => {};
-
 interface Reads {
-  /** The watches of this tab. */
+  /** The queries that this tab watches. */
   readonly mounted: ReadonlySet<ClientRequest>;
-  /** Some values of this query stay in memory. */
+  /** Is called if some values of a query cannot be stored, and so last only until a restart. */
   unstorable(request: ClientRequest): void;
 }
 
-/** @see ValueUpkeep */
+/** The part that comes with the second chunk. @see ValueUpkeep */
 export interface Upkeep {
   readonly storing: {
     store(key: string, request: ClientRequest, answer: ServerAnswer): Promise<void>;
@@ -39,23 +40,23 @@ export interface Upkeep {
 export class KeptValues {
   readonly stored: StoredValues;
   readonly queue: RefreshQueue;
-  /** By key, oldest first: the answers of which the storage lacks something. */
+  /** By key, oldest first: the answers that are not completely stored. */
   readonly answers = new Map<string, ServerAnswer>();
-  /** The keys of the answers that no round has finished with. */
+  /** The keys of the answers that the next round tries to store. */
   readonly due = new Set<string>();
   readonly reads: Reads;
-  /** V98. Undefined until the second chunk is here. */
+  /** Undefined until the second chunk has loaded (V98). */
   upkeep: Upkeep | undefined;
-  readonly #session: Session;
+  readonly #host: ValuesHost;
   readonly #autoSync: AutoSync;
   #mayLackRows = false;
-  #round: Promise<void> = Promise.resolve();
+  readonly #rounds = new Lock();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #restsUntil = 0;
 
-  constructor(session: Session, autoSync: AutoSync, stored: StoredValues, reads: Reads) {
-    const { status } = session.connection;
-    this.#session = session;
+  constructor(host: ValuesHost, autoSync: AutoSync, stored: StoredValues, reads: Reads) {
+    const { status } = host.connection;
+    this.#host = host;
     this.#autoSync = autoSync;
     this.stored = stored;
     this.reads = reads;
@@ -69,12 +70,12 @@ export class KeptValues {
       if (isConnected !== wasConnected) this.upkeep?.wakeWatches();
       wasConnected = isConnected;
     });
-    const rounds = setInterval(() => this.queue.outdate(stored.all.keys()), serverValueLimits.refreshMilliseconds);
-    // Node may end meanwhile.
-    rounds.unref?.();
+    const refreshes = setInterval(() => this.queue.outdate(stored.all.keys()), serverValueLimits.refreshMilliseconds);
+    // The timer must not keep Node running.
+    refreshes.unref?.();
     autoSync.signal.addEventListener('abort', () => {
       leave();
-      clearInterval(rounds);
+      clearInterval(refreshes);
       clearTimeout(this.#timer);
     });
   }
@@ -91,7 +92,7 @@ export class KeptValues {
     return this.answers.get(key) ?? this.stored.all.get(key);
   }
 
-  /** An answer without `data` says nothing about the values. */
+  /** Keeps the server's answer to a query, unless it has no `data`, which says nothing about the values. */
   take(request: ClientRequest, answer: ServerAnswer): void {
     const key = this.#autoSync.keyOf(request);
     if (answer.result.data === undefined) return;
@@ -122,7 +123,7 @@ export class KeptValues {
     if (left.length > 0) this.#checkRows();
   }
 
-  /** Another tab has stored or dropped values. Its drop may have come after this tab's refresh. */
+  /** Another tab has stored or dropped values. They are checked, as its drop may have undone this tab's refresh. */
   heard(keys: readonly string[]): void {
     this.queue.check(keys);
     this.#autoSync.derived?.changed();
@@ -131,10 +132,11 @@ export class KeptValues {
 
   /** The scopes, the mounted queries or the lead may have changed. */
   wake(): void {
-    const { signal, reader } = this.#session;
+    const { signal, reader } = this.#host;
     if (signal.aborted) return;
     this.upkeep?.wake();
-    if (this.due.size === 0 && this.stored.isSaved && !(this.#mayLackRows && reader)) return;
+    const mustPrune = this.#mayLackRows && reader !== undefined;
+    if (this.due.size === 0 && this.stored.isSaved && !mustPrune) return;
     this.#timer ??= setTimeout(() => this.save().catch(ignore), Math.max(0, this.#restsUntil - performance.now()));
   }
 
@@ -142,9 +144,9 @@ export class KeptValues {
   save(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#round = this.#round.catch(ignore).then(async () => {
+    return this.#rounds.run(async () => {
       for (const key of [...this.due]) await this.#keep(key);
-      if (this.#mayLackRows && this.#session.reader) {
+      if (this.#mayLackRows && this.#host.reader) {
         this.#mayLackRows = false;
         this.upkeep?.storing.prune();
         this.upkeep?.wakeRefresh();
@@ -152,7 +154,6 @@ export class KeptValues {
       if (!this.stored.isSaved) this.#restsUntil = performance.now() + restMilliseconds;
       await this.stored.save();
     });
-    return this.#round;
   }
 
   async #keep(key: string): Promise<void> {
@@ -162,13 +163,13 @@ export class KeptValues {
     await this.upkeep?.storing.store(key, request, answer);
   }
 
-  /** Some stored values may have lost their rows. */
+  /** Has the next round delete the stored values whose rows have left. */
   #checkRows(): void {
     this.#mayLackRows = true;
     this.wake();
   }
 
-  /** The user has lost a grant. */
+  /** Call it when the user has lost a grant, because any value may quote a document that is now hidden. */
   dropAll(): void {
     this.#drop([...this.answers.keys(), ...this.stored.all.keys()]);
   }

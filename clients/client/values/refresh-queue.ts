@@ -1,4 +1,4 @@
-/** V91. The kept queries whose values the server may have to give again. They gather until the sync runs. */
+/** The kept queries whose values may have to be fetched again. They gather here until the sync is live (V91). */
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
 
 export class RefreshQueue {
@@ -15,7 +15,7 @@ export class RefreshQueue {
     autoSync.onChange((key) => this.check([key]));
   }
 
-  /** Asks for a refresh of those of these queries that turn out to need it. */
+  /** Has these queries checked, and refreshed if they turn out to lack values. */
   check(keys: readonly string[]): void {
     for (const key of keys) this.changed.add(key);
     this.#added();

@@ -1,4 +1,4 @@
-/** V89. The server's values of the kept queries, in the storage that all tabs share and in the memory of this tab. */
+/** The server's values for the kept queries, in the storage that all tabs share and in this tab's memory (V89). */
 import { type Address, type KeptValue, keyOfAddress, type ServerValues } from '../../device/values/server-values.ts';
 import type { DeviceStorage, Entries } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
@@ -6,7 +6,7 @@ import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 const prefix = 'values ';
 const grantsKey = 'grants';
 
-/** The values of one query. A start parses none of them. */
+/** The values of one query. They are parsed at their first use, so that they do not slow down the start. */
 export class QueryValues implements ServerValues {
   readonly json: string;
   #byKey: ReadonlyMap<string, KeptValue> | undefined;
@@ -29,12 +29,12 @@ export class StoredValues {
   /** By the key of a kept query. */
   readonly all = new Map<string, QueryValues>();
   readonly #storage: DeviceStorage;
-  /** After the session's end, a change could outlast `clear`. */
+  /** Nothing is written after this signal, because a late write could outlast `clear`. */
   readonly #ended: AbortSignal;
   readonly #tell: TellTabs<readonly string[]>;
   readonly #unsaved = new Set<string>();
 
-  /** @param heard another tab has changed the values of these queries */
+  /** @param heard is called once another tab has changed the values of some queries */
   constructor(storage: DeviceStorage, device: string, signal: AbortSignal, heard: (keys: readonly string[]) => void) {
     const hear = (keys: readonly string[]) =>
       void Promise.all(keys.map((key) => this.load(key))).then(() => heard(keys));
@@ -50,7 +50,7 @@ export class StoredValues {
     return this.#unsaved.size === 0;
   }
 
-  /** The session reports a storage that fails. @param key by default, those of all queries */
+  /** It never rejects, as the storage's state reports a failure. @param key by default, the values of all queries */
   async load(key = ''): Promise<void> {
     const found: Entries = await this.#storage.read(prefix + key).catch(() => new Map());
     if (this.#unsaved.has(key)) return;
@@ -81,8 +81,8 @@ export class StoredValues {
   }
 
   /**
-   * V90. Stores the user's grants. If one of the former grants has gone, all values go in the same transaction.
-   * @returns whether they have @throws {StorageError}
+   * Stores the user's grants. If a former grant is missing, all values are deleted in the same transaction (V90).
+   * @returns whether the values were deleted @throws {StorageError}
    */
   async replaceGrants(grants: ReadonlySet<string>): Promise<boolean> {
     let isLoss = false;

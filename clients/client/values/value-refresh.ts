@@ -1,5 +1,4 @@
-/** V91. Asks the server again for the values of kept queries, one query at a time, in the tab that syncs. */
-
+/** Fetches the values of kept queries again, one query at a time, in the leader (V91). */
 import { RequestError } from '../../connection/request-error.ts';
 import { timeoutSignal } from '../../connection/signals.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
@@ -7,18 +6,18 @@ import { type ClientRequest, identifying } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
 import { askServer } from '../link/server-operations.ts';
-import type { Session } from '../session/session.ts';
+import type { ValuesHost } from './host.ts';
 import type { RefreshQueue } from './refresh-queue.ts';
 
-/** Mounted queries get their values first, and the devices that return after an outage do not all ask at once. */
+/** With this delay, mounted queries get their values first, and devices do not all ask at once after an outage. */
 const delayMilliseconds = 1_000;
 
-/** Between two requests. */
+/** The pause between two requests. */
 const pauseMilliseconds = 200;
 
 const retryMilliseconds = 5_000;
 
-/** A busy list that nobody looks at must not cost its whole result for each new row. */
+/** Changed queries are checked at most this often, or each new row of a busy list would cost its whole result. */
 const restMilliseconds = 10_000;
 
 interface Keeper {
@@ -26,11 +25,11 @@ interface Keeper {
   /** The keys of the queries with stored values that nothing keeps live. */
   unwatched(): readonly string[];
   take(request: ClientRequest, answer: ServerAnswer): void;
-  /** Nothing would keep the stored values of this query up to date. */
+  /** Deletes the stored values of a query that nothing would keep up to date. */
   dropStored(key: string): void;
 }
 
-/** With an expired token, the device goes on with what it has. */
+/** An expired token is no refusal, so that the device goes on with the values that it has. */
 function isRefusal({ data, errors }: Result): boolean {
   if (data !== undefined || errors === undefined) return false;
   const { isTemporary, code } = new RequestError(errors);
@@ -39,15 +38,15 @@ function isRefusal({ data, errors }: Result): boolean {
 
 export class ValueRefresh {
   readonly #queue: RefreshQueue;
-  readonly #session: Session;
+  readonly #host: ValuesHost;
   readonly #autoSync: AutoSync;
   readonly #keeper: Keeper;
   #running: Promise<void> | undefined;
   #isAwaited = false;
   #restsUntil = 0;
 
-  constructor(session: Session, autoSync: AutoSync, queue: RefreshQueue, keeper: Keeper) {
-    this.#session = session;
+  constructor(host: ValuesHost, autoSync: AutoSync, queue: RefreshQueue, keeper: Keeper) {
+    this.#host = host;
     this.#autoSync = autoSync;
     this.#keeper = keeper;
     this.#queue = queue;
@@ -55,7 +54,7 @@ export class ValueRefresh {
 
   wake(): void {
     if (this.#queue.outdated.size + this.#queue.changed.size === 0) return;
-    if (this.#session.signal.aborted || !this.#session.reader?.isLive) return;
+    if (this.#host.signal.aborted || !this.#host.reader?.isLive) return;
     this.#running ??= this.#run().finally(() => {
       this.#running = undefined;
       this.#isAwaited = false;
@@ -63,19 +62,22 @@ export class ValueRefresh {
     });
   }
 
-  /** Does what is due without pauses. */
+  /** Does all due refreshes without pauses. */
   async hurry(): Promise<void> {
     this.wake();
     this.#isAwaited = this.#running !== undefined;
-    this.#session.checkWaiters();
+    this.#host.checkWaiters();
     await this.#running;
   }
 
-  /** Waits for the server, however long that takes. @throws {RequestError} the server refuses the query */
-  async fetch(request: ClientRequest): Promise<void> {
+  /**
+   * Waits for the server, however long that takes.
+   * @returns undefined once the device has closed @throws {RequestError} the server refuses the query
+   */
+  async fetch(request: ClientRequest): Promise<ServerAnswer | undefined> {
     const result = await this.#awaitAnswer(request);
     if (result && !result.data) throw new RequestError(result.errors ?? []);
-    if (result) this.#keeper.take(request, new ServerAnswer(result, request));
+    return result && new ServerAnswer(result, request);
   }
 
   /** Replaces the stored values of a query, or drops them if it is refused. It works in any tab, and waits offline. */
@@ -89,11 +91,11 @@ export class ValueRefresh {
     else this.#queue.outdate([key]);
   }
 
-  /** @returns undefined once the session has ended */
+  /** @returns undefined once the device has closed */
   async #awaitAnswer(request: ClientRequest): Promise<Result | undefined> {
-    const session = this.#session;
-    while (await session.until(() => session.connection.status.get().isConnected)) {
-      const result = await askServer(session.link, identifying(request).body);
+    const host = this.#host;
+    while (await host.until(() => host.connection.status.get().isConnected)) {
+      const result = await askServer(host.link, identifying(request).body);
       if (result) return result;
       await this.#pause(retryMilliseconds, false);
     }
@@ -101,24 +103,27 @@ export class ValueRefresh {
   }
 
   async #run(): Promise<void> {
-    const session = this.#session;
+    const host = this.#host;
     await this.#pause(delayMilliseconds * (1 + Math.random()));
-    if (this.#isAwaited || performance.now() >= this.#restsUntil) await this.#judgeChanged();
+    if (this.#isAwaited || performance.now() >= this.#restsUntil) await this.#checkChanged();
     for (const key of this.#queue.outdated) {
       const request = this.#autoSync.queries.get(key)?.request;
-      if (request)
-        await session.until(() => !session.reader?.isLive || this.#autoSync.verdictOn(request) !== 'loading');
-      if (!session.reader?.isLive) return;
-      if (!this.#queue.outdated.delete(key) || request?.kind !== 'query') continue;
-      const needsValues =
-        this.#autoSync.verdictOn(request) === 'synced' && (await session.shown.query(request)).kind === 'uncovered';
-      if (needsValues) await this.#refresh(key, request);
-      else this.#keeper.dropStored(key);
-      await this.#pause(needsValues ? pauseMilliseconds : 1);
+      if (request) await host.until(() => !host.reader?.isLive || this.#autoSync.verdictOn(request) !== 'loading');
+      if (!host.reader?.isLive) return;
+      if (this.#queue.outdated.delete(key) && request?.kind === 'query') await this.#update(key, request);
     }
   }
 
-  async #judgeChanged(): Promise<void> {
+  /** Refreshes the values of a query, or deletes them if the query no longer has a use for them. */
+  async #update(key: string, request: ClientRequest): Promise<void> {
+    const isSynced = this.#autoSync.verdictOn(request) === 'synced';
+    const needsValues = isSynced && (await this.#host.shown.query(request)).kind === 'uncovered';
+    if (needsValues) await this.#refresh(key, request);
+    else this.#keeper.dropStored(key);
+    await this.#pause(needsValues ? pauseMilliseconds : 1);
+  }
+
+  async #checkChanged(): Promise<void> {
     const unwatched = new Set(this.#keeper.unwatched());
     for (const key of [...this.#queue.changed]) {
       this.#queue.changed.delete(key);
@@ -132,15 +137,15 @@ export class ValueRefresh {
   }
 
   async #refresh(key: string, request: ClientRequest): Promise<void> {
-    const result = await askServer(this.#session.link, identifying(request).body);
+    const result = await askServer(this.#host.link, identifying(request).body);
     if (result === undefined) return this.#queue.check([key]);
-    // If the user has lost rights meanwhile, the query is outdated again.
+    // The query is outdated again if the user has lost a grant meanwhile. This answer may then quote hidden documents.
     if (this.#queue.outdated.has(key)) return;
     if (isRefusal(result)) this.#keeper.dropStored(key);
     else this.#keeper.take(request, new ServerAnswer(result, request));
   }
 
   async #pause(milliseconds: number, mayHurry = true): Promise<void> {
-    await this.#session.until(() => mayHurry && this.#isAwaited, timeoutSignal(milliseconds));
+    await this.#host.until(() => mayHurry && this.#isAwaited, timeoutSignal(milliseconds));
   }
 }

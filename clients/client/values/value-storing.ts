@@ -1,20 +1,20 @@
-/** V89, V90. Decides which values of the server to store. That needs the derived scopes, which come later (V98). */
+/** Decides which of the server's values to store (V89, V90). It needs the derived scopes of the second chunk. */
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
 import type { IdRead } from '../../device/reads.ts';
 import type { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { KeptValue } from '../../device/values/server-values.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
-import type { Session } from '../session/session.ts';
+import type { ValuesHost } from './host.ts';
 import type { KeptValues } from './kept-values.ts';
 
 export class ValueStoring {
-  readonly #session: Session;
+  readonly #host: ValuesHost;
   readonly #autoSync: AutoSync;
   readonly #kept: KeptValues;
 
-  constructor(session: Session, autoSync: AutoSync, kept: KeptValues) {
-    this.#session = session;
+  constructor(host: ValuesHost, autoSync: AutoSync, kept: KeptValues) {
+    this.#host = host;
     this.#autoSync = autoSync;
     this.#kept = kept;
   }
@@ -25,26 +25,35 @@ export class ValueStoring {
     const kept = this.#kept;
     const verdict = autoSync.verdictOn(request);
     if (verdict === 'loading') return;
-    const local = await this.#session.shown.query({ ...request, values: answer, keepsValues: true });
+    const local = await this.#host.shown.query({ ...request, values: answer, keepsValues: true });
     if (kept.answers.get(key) !== answer) return;
     const mayStore = verdict === 'synced' && answer.isIdentified;
-    const values = local.kind === 'answered' ? [] : mayStore ? local.merged?.kept : undefined;
+    const used = local.kind === 'answered' ? [] : local.merged?.kept;
+    const values = mayStore || local.kind === 'answered' ? used : undefined;
     if (values) autoSync.follow(key, this.#documentsIn(values));
+    // The documents within the values may have to load first.
     if (autoSync.verdictOn(request) === 'loading') return;
 
-    const storable = values?.filter((value) => this.#hasRowsOf(value)) ?? [];
-    const fits = JSON.stringify(storable).length <= serverValueLimits.characters;
-    const formerBytes = autoSync.bytesOf(key);
-    kept.stored.set(key, fits ? storable : []);
-    // V68. The budget counts the values.
-    if (autoSync.bytesOf(key) > formerBytes) autoSync.derived?.changed();
+    const isComplete = this.#replace(key, values ?? []) && values !== undefined;
     kept.due.delete(key);
-    if (fits && storable.length === values?.length) kept.answers.delete(key);
-    else if (verdict === 'synced' && this.#session.shown.operationCount === 0) kept.reads.unstorable(request);
+    if (isComplete) kept.answers.delete(key);
+    else if (verdict === 'synced' && this.#host.shown.operationCount === 0) kept.reads.unstorable(request);
     kept.wake();
   }
 
-  /** Only the tab that syncs knows that a row has left, and is not still to come. */
+  /** @returns whether all the values are storable */
+  #replace(key: string, values: readonly KeptValue[]): boolean {
+    const autoSync = this.#autoSync;
+    const storable = values.filter((value) => this.#hasRowsOf(value));
+    const fits = JSON.stringify(storable).length <= serverValueLimits.characters;
+    const formerBytes = autoSync.bytesOf(key);
+    this.#kept.stored.set(key, fits ? storable : []);
+    // The budget counts the values, so larger ones need a new plan (V68).
+    if (autoSync.bytesOf(key) > formerBytes) autoSync.derived?.changed();
+    return fits && storable.length === values.length;
+  }
+
+  /** Deletes the values whose rows have left. Only the leader can tell these from rows that are still to come. */
   prune(): void {
     const kept = this.#kept;
     for (const [key, { byKey }] of kept.stored.all) {
@@ -55,9 +64,9 @@ export class ValueStoring {
     }
   }
 
-  /** Those that a scope can follow. */
+  /** The documents within the values that a scope can follow. */
   #documentsIn(values: readonly KeptValue[]): readonly IdRead[] {
-    const known = new Set(this.#session.store.copy.manifest?.manifest.collections.map(({ name }) => name));
+    const known = new Set(this.#host.store.copy.manifest?.manifest.collections.map(({ name }) => name));
     return values.flatMap(({ documents }) => documents).filter(({ collection }) => known.has(collection));
   }
 
@@ -66,6 +75,6 @@ export class ValueStoring {
   }
 
   #has(row: IdRead | undefined): boolean {
-    return row === undefined || this.#session.shown.engine?.hasConfirmed(row) === true;
+    return row === undefined || this.#host.shown.engine?.hasConfirmed(row) === true;
   }
 }

@@ -1,16 +1,17 @@
 /**
- * V91. Only the server knows from which documents a value was computed. So the tab that syncs keeps the latest
- *      unmounted queries with stored values live there, and a value loses a removed or hidden document at once.
+ * Only the server knows from which documents a value was computed. So the leader watches the latest unmounted queries
+ * that have stored values, and such a value loses a removed or hidden document at once (V91).
  */
+import { ignore } from '../../../common/ignore.ts';
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { type ClientRequest, identifying } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
 import { ServerWatch } from '../link/server-watch.ts';
-import type { Session } from '../session/session.ts';
+import type { ValuesHost } from './host.ts';
 
-/** Before each new watch, so that the devices that return after an outage do not open all at once. */
+/** The pause before each new watch, so that the devices that return after an outage do not open all at once. */
 const pauseMilliseconds = 500;
 
 /** A busy query that nobody looks at must not run for each write. So a watch rests after so many results. */
@@ -22,28 +23,26 @@ export interface WatchedValues {
   /** The keys of the queries with stored values that this tab does not show. */
   unmounted(): readonly string[];
   take(request: ClientRequest, answer: ServerAnswer): void;
-  /** The server does not keep this query live. */
+  /** Is called if the server does not keep a query live. */
   failed(key: string): void;
 }
 
-const ignore = (): void => {};
-
 export class ValueWatches {
-  readonly #session: Session;
+  readonly #host: ValuesHost;
   readonly #autoSync: AutoSync;
   readonly #values: WatchedValues;
-  /** By key, what ends a watch or its rest. */
+  /** By key, the function that ends a watch or its rest. */
   readonly #stops = new Map<string, () => void>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(session: Session, autoSync: AutoSync, values: WatchedValues) {
-    this.#session = session;
+  constructor(host: ValuesHost, autoSync: AutoSync, values: WatchedValues) {
+    this.#host = host;
     this.#autoSync = autoSync;
     this.#values = values;
     autoSync.signal.addEventListener('abort', () => this.wake());
   }
 
-  /** The keys of the unmounted queries that are too old for a watch. */
+  /** The keys of the unmounted queries that were used too long ago to get a watch. */
   get unwatched(): readonly string[] {
     return this.#latestFirst().slice(serverValueLimits.watches);
   }
@@ -60,7 +59,7 @@ export class ValueWatches {
   }
 
   #mayWatch(): boolean {
-    const { reader, connection } = this.#session;
+    const { reader, connection } = this.#host;
     return reader !== undefined && connection.status.get().isConnected && !this.#autoSync.signal.aborted;
   }
 
@@ -89,7 +88,7 @@ export class ValueWatches {
       if (results === mostResults) this.#rest(key);
     };
     const offline = () => this.#values.failed(key);
-    const watch = new ServerWatch(this.#session.link, identifying(request), { next, offline, ended: ignore });
+    const watch = new ServerWatch(this.#host.link, identifying(request), { next, offline, ended: ignore });
     this.#stops.set(key, () => watch.stop());
   }
 

@@ -1,4 +1,4 @@
-/** V65. A new row names its author at once, so a query that shows authors needs its user before their first write. */
+/** A new row names its author at once, so a query that shows authors needs its user's row before any write (V65). */
 import { claimAt } from '../../../definitions/claims.ts';
 import type { FieldDefinition } from '../../../definitions/definitions.ts';
 import { storedKey } from '../../../definitions/names.ts';

@@ -1,10 +1,10 @@
 /**
- * V65. Notes what each read needs, whether the device has it or not. A missing row reads as blank, and a missing page
- *      as empty, so that one run finds all needs of one depth. Nobody sees the result.
+ * Notes what each read needs, whether the device has it or not (V65). A missing row reads as blank, and a missing page
+ * as empty, so that one run finds all needs of one depth. Nobody sees the result.
  */
 import { checkQuery } from '../../../access/sight.ts';
 import { autoSyncLimits, syncLimits } from '../../../common/limits/devices.ts';
-import { done, type Steps } from '../../../replica/environment/turns.ts';
+import { atOnce, done, type Steps } from '../../../replica/environment/turns.ts';
 import { idPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
@@ -16,27 +16,32 @@ import { needsServer } from '../results.ts';
 import { ConfirmedRow, type Row } from '../row.ts';
 import { SortedView } from '../views.ts';
 import { edges, shortageOf, type WindowRead } from '../window.ts';
+import { boundsOf } from './bounds.ts';
 import { listContinuedBy } from './keyset.ts';
+import { NeedEncoder, type NeededWindow, type TypedConditions } from './need-encoder.ts';
 import type { Need } from './needs.ts';
 import { Needs, needOfIds } from './planned-needs.ts';
-import { type NeededWindow, Speller, type TypedConditions } from './speller.ts';
 
 /** So few values are likely constants of the query, such as the columns of a board. */
 const fewMembers = 8;
 
 export class SurveyReader extends LocalReader {
   readonly #needs = new Needs();
-  /** For each further read, the ways to spell its need. */
+  /** For each further read, the needs of which any one would serve it. */
   readonly #choices: (readonly Need[])[] = [];
   readonly #conditions: TypedConditions = new WeakMap();
-  /** A row that is on the device may leave, and a generated id gets confirmed. Neither spares a need. */
+  /** Hides the rows from proofs: a row may leave the device, and a generated id gets confirmed, so the need remains. */
   readonly #lasting: Evidence = {
     slot: (collection, id) => (collection === edges ? this.slot(collection, id) : undefined),
     confirmed: (collection, id) => this.confirmed(collection, id),
   };
 
-  constructor(ground: Ground) {
+  readonly #includesSpareRows: boolean;
+
+  /** @param includesSpareRows whether the page of a range also needs what the rows just beyond it refer to */
+  constructor(ground: Ground, includesSpareRows: boolean) {
     super(ground);
+    this.#includesSpareRows = includesSpareRows;
     this.shortages = [];
     const translated: Sight['translated'] = (filter, condition) => this.#conditions.set(filter, condition);
     Object.assign(this.context, { translated });
@@ -48,8 +53,8 @@ export class SurveyReader extends LocalReader {
     possible.addAll(this.#needs);
     for (const need of this.#choices.flat()) possible.add(need);
     const countOf = ({ family }: Need) => Math.max(possible.families.get(family)?.size ?? 0, fewMembers);
-    for (const ways of this.#choices) {
-      const [best] = [...ways].sort((a, b) => countOf(b) - countOf(a));
+    for (const choices of this.#choices) {
+      const [best] = [...choices].sort((a, b) => countOf(b) - countOf(a));
       if (best !== undefined) this.#needs.add(best);
     }
     return this.#needs;
@@ -72,6 +77,18 @@ export class SurveyReader extends LocalReader {
   }
 
   override page(request: PageRequest): Steps<Page> {
+    const { collection, filter, order } = request;
+    const page = atOnce(this.#page(request));
+    const cut = this.cutOf(request);
+    const isFull = Boolean(cut.first) && page.documents.length === cut.first;
+    if (!this.#includesSpareRows || !isFull || boundsOf(filter).length === 0) return done(page);
+    // The page of `gte: $now` moves on with time. So offline its spare rows show, with all that they refer to.
+    const first = windowFor(order, { ...cut, offset: 0 }, [])?.size ?? cut.first;
+    const { documents } = this.view(collection, SortedView, filter, order).page({ ...cut, first });
+    return done({ ...page, documents });
+  }
+
+  #page(request: PageRequest): Steps<Page> {
     const { collection, filter, order } = request;
     const cut = this.cutOf(request);
     const isCount = (cut.first ?? cut.last) === 0;
@@ -126,14 +143,14 @@ export class SurveyReader extends LocalReader {
 
   /** @returns false if no scope can serve the read */
   #need(collection: string, filter: Filter | undefined, window?: NeededWindow): boolean {
-    const ways = this.#spellerOf(collection).needsOf(filter, window);
-    this.#choices.push(ways);
-    return ways.length > 0;
+    const choices = this.#encoderOf(collection).needsOf(filter, window);
+    this.#choices.push(choices);
+    return choices.length > 0;
   }
 
-  #spellerOf(collection: string): Speller {
+  #encoderOf(collection: string): NeedEncoder {
     const definition = this.ground.api.definitions.get(collection) ?? this.miss(needsServer(collection));
-    return new Speller(definition, this.#conditions, this.context.principal.subject);
+    return new NeedEncoder(definition, this.#conditions, this.context.principal.subject);
   }
 }
 

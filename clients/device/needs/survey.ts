@@ -1,4 +1,4 @@
-/** V65. A run of a query that only finds out what the query needs. */
+/** A survey is a run of a query that only finds out what the query needs (V65). */
 import type { GraphQLFormattedError } from 'graphql';
 import { LiveState } from '../events.ts';
 import { Execution } from '../execution.ts';
@@ -18,9 +18,14 @@ export interface Survey {
   readonly errors?: readonly GraphQLFormattedError[] | undefined;
 }
 
-/** @param documents further rows that the query needs @throws {Paused} */
-export function surveyOf(ground: Ground, plan: Plan | undefined, documents: readonly IdRead[]): Survey {
-  const reader = new SurveyReader(ground);
+/** @param documents further rows that the query needs @param includesSpareRows see `SurveyReader` @throws {Paused} */
+export function surveyOf(
+  ground: Ground,
+  plan: Plan | undefined,
+  documents: readonly IdRead[],
+  includesSpareRows = true,
+): Survey {
+  const reader = new SurveyReader(ground, includesSpareRows);
   for (const { collection, id } of documents) reader.needRow(collection, id);
   if (plan === undefined || plan.root === 'Mutation') return { needs: reader.needs(), reads: reader.reads };
   for (const field of plan.fields) {
@@ -31,7 +36,7 @@ export function surveyOf(ground: Ground, plan: Plan | undefined, documents: read
       for (const { collection, id } of ownRowsIn(planned.shape, ground.api)) reader.needRow(collection, id);
       execution.run([plan.root === 'Query' ? planned : withFirstEvent(planned, reader)]);
     } catch (error) {
-      // The needs up to the failure count. A blank row may have caused it.
+      // A blank stand-in for a missing row may have caused the failure. The needs found before it still count.
       if (error instanceof Paused) throw error;
     }
   }

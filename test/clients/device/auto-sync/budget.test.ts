@@ -12,10 +12,10 @@ const isMissing = async (client: Client, id: string) =>
 const oneMessage = 'query ($id: ID!) { message(id: $id) { text } }';
 
 it('V68: stays within its bytes, and drops the least recently used screens', async () => {
-  const { device, openTab, restartOffline, expectOnDevice } = await openChats(30, 15);
+  const { device, openTab, visit, restartOffline, expectOnDevice } = await openChats(30, 15);
   const tab = openTab({ autoSync: { bytes: 50_000 } });
   for (const at of range(30)) {
-    await tab.client.preload(chatScreen, { id: `c${at}` });
+    await visit(tab.client, chatScreen, { id: `c${at}` });
     await tab.client.execute(chatScreen, { id: 'c0' });
     await tab.client.synced();
     const rows = [...(await device.storage.read(''))].filter(([key]) => key.includes(' copy rows '));
@@ -76,10 +76,11 @@ it.each([
 });
 
 it('gives its scopes up for declared ones', async () => {
-  const { openTab, expectOnDevice } = await openChats(1, 15);
+  const { openTab, visit, expectOnDevice } = await openChats(1, 15);
   const numbered = (eq: number) => ({ collection: 'messages', where: { number: { eq } } });
   const { client } = openTab({ sync: range(94).map((at) => numbered(at + 6)) });
-  await client.preload(chatScreen, { id: 'c0' });
+  await client.synced();
+  await visit(client, chatScreen, { id: 'c0' });
 
   for (const at of range(6)) client.sync(numbered(at));
   await client.synced();

@@ -1,7 +1,7 @@
 /** A calendar of jobs with teams and positions, and one device with `autoSync` whose storage can fill up. */
 import { expect } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
-import { type DeviceStorage, StorageError } from '../../../../clients/storage/storage.ts';
+import type { DeviceStorage } from '../../../../clients/storage/storage.ts';
 import * as presentLanguage from '../../../../definitions/language.ts';
 import { type Program, presentProgram } from '../../../world/program.ts';
 import { World } from '../../../world/world.ts';
@@ -65,7 +65,7 @@ function limited(storage: DeviceStorage): { readonly storage: DeviceStorage; rea
       const isFull = written.length > 0 && used() + growth > disk.quota;
       if (isFull || written.some(([key]) => disk.refuses?.test(key))) {
         disk.refusals += 1;
-        throw new StorageError(new DOMException('', 'QuotaExceededError'));
+        throw new DOMException('', 'QuotaExceededError');
       }
       for (const [key, size] of changed) sizes.set(key, size);
       return entries;

@@ -82,3 +82,14 @@ it('asks the server for a moved range while it is online', async () => {
   const expected = { data: await atServer(overdue(), variables), extensions: { source: 'server' } };
   expect(await client.execute(overdue(), variables)).toMatchObject(expected);
 });
+
+it('has what the spare rows of a page refer to, as these move into the page', async () => {
+  const { openTab, visit, restartOffline } = await openCalendar({ days: 3, jobsPerDay: 20 });
+  const coming = jobsQuery('orderBy: { startsAt: ASC }, first: 2', 'nodes { customer { name } }');
+  const tab = openTab();
+  await visit(tab.client, coming, days(0, 7));
+
+  const { data } = await restartOffline(tab).client.execute(coming, days(quarterHour, 7 + quarterHour));
+
+  expect(data).toEqual({ jobs: { nodes: [{ customer: { name: 'c1' } }, { customer: { name: 'c2' } }] } });
+});

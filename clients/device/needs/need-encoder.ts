@@ -1,4 +1,4 @@
-/** V64. Spells a read as a need. A filter through a reference has become a list of ids, so no need follows one. */
+/** Encodes a read as a need (V64). A filter through a reference is a list of ids by now, so no need follows one. */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import type { CollectionDefinition } from '../../../definitions/definitions.ts';
 import { idField } from '../../../definitions/names.ts';
@@ -22,9 +22,9 @@ export interface NeededWindow {
   readonly size: number;
 }
 
-const mostWays = 3;
+const mostChoices = 3;
 
-export class Speller {
+export class NeedEncoder {
   readonly #definition: CollectionDefinition;
   readonly #conditions: TypedConditions;
   readonly #subject: string | undefined;
@@ -47,7 +47,7 @@ export class Speller {
   }
 
   /**
-   * The ways to spell a read, one for each value that could be its member, the likeliest first.
+   * The needs that would serve a read, one for each value that could be its member, the likeliest first.
    * @returns none if no scope can have the filter, as with a search
    */
   needsOf(filter: Filter | undefined, window?: NeededWindow): readonly Need[] {
@@ -57,7 +57,7 @@ export class Speller {
     const isVariable = (test: MemberTest) => (test.kind === 'eq' || this.#targetOf(test.path)) && this.#memberIn(test);
     const rankOf = ({ path, value }: MemberTest) => (value === this.#subject ? 2 : Number(!this.#targetOf(path)));
     const tests = parts.filter(isMemberTest).filter(isVariable);
-    const likeliest = tests.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, mostWays);
+    const likeliest = tests.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, mostChoices);
     return (tests.length > 0 ? likeliest : [undefined]).flatMap((test) => this.#needOf(parts, test, window) ?? []);
   }
 
@@ -73,13 +73,13 @@ export class Speller {
     return { family, members: [member], size: window?.size ?? 0 };
   }
 
-  /** The conditions that must all hold. The server adds that of completeness (D12) to each scope. */
+  /** The conditions that must all hold. The server itself adds the test for complete documents (D12). */
   #partsOf(filter: Filter | undefined): readonly Filter[] {
     if (filter === undefined || filter.kind === 'complete') return [];
     if (filter.kind === 'and' && !this.#conditions.has(filter))
       return filter.filters.flatMap((part) => this.#partsOf(part));
     if (filter.kind !== 'or') return [filter];
-    // A global id is compared in both spellings.
+    // A global id is compared both as it is and decoded, and only the decoded id can match.
     const ways = filter.filters.filter((way) => !(isMemberTest(way) && this.#isGlobal(way.path, way.value)));
     return ways.length === 1 ? this.#partsOf(ways[0]) : [filter];
   }
