@@ -46,7 +46,7 @@ import {
 } from './states.ts';
 import { isFirstOfRun, showDeviceEvent, showFailure, showServerEvent, showShortEvent } from './subscription-events.ts';
 
-/** Ties at a window's edge, or a distant cursor, may need any number of further rows. The server then answers sooner. */
+/** Ties at a window's edge, or a distant cursor, may need any number of rows. The server then answers sooner. */
 const mostGrowths = 4;
 
 type DeviceEvent = EventOf<'deviceAnswered' | 'deviceLacks' | 'deviceScanning'>;
