@@ -10,11 +10,19 @@ export interface ServedPage extends AsyncDisposable {
   readonly url: string;
 }
 
-/** @param file the path of the script from the root of the repository @param body HTML that the script finds */
-export async function servePage(file: string, body = ''): Promise<ServedPage> {
+/**
+ * @param file the path of the script from the root of the repository
+ * @param body HTML that the script finds
+ * @param alias packages of test/clients that replace others, for another version
+ */
+export async function servePage(file: string, body = '', alias: Record<string, string> = {}): Promise<ServedPage> {
   const bundler = join(root, 'node_modules/esbuild/bin/esbuild');
   const options = ['--bundle', '--format=esm', '--log-level=error'];
-  const { stdout } = await promisify(execFile)(bundler, [join(root, file), ...options], { maxBuffer: 2 ** 26 });
+  for (const [name, other] of Object.entries(alias)) options.push(`--alias:${name}=${other}`);
+  const { stdout } = await promisify(execFile)(bundler, [join(root, file), ...options], {
+    maxBuffer: 2 ** 26,
+    cwd: join(root, 'test/clients'),
+  });
   const pages = createServer(({ url }, response) => {
     const isScript = url === '/page.js';
     response.setHeader('content-type', isScript ? 'text/javascript' : 'text/html');

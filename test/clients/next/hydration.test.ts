@@ -163,6 +163,25 @@ describe.each(Object.entries({ ...withRows, 'default settings': {} }))('W81: Wit
     expect(frames).toEqual(['10 9+']);
   });
 
+  it('W62: adds a page to a rendered list without the option of a cache, and keeps both pages live', async () => {
+    const { world, render, openPage, write } = await open(options);
+    const query = documentOf(`query ($after: String) {
+      messages(orderBy: { rank: DESC }, first: 2, after: $after) { nodes { id rank votes } pageInfo { endCursor } } }`);
+    const html = await render(query);
+    const page = openPage();
+    await page.receive(html, query);
+    const frames = page.mount(query);
+    await world.settled();
+
+    const [observable] = page.apollo.getObservableQueries();
+    void observable?.fetchMore({ variables: { after: valueAt(html.data, ['messages', 'pageInfo', 'endCursor']) } });
+    await world.settled();
+    await write('vote', 7);
+    await world.settled();
+
+    expect(frames).toEqual(['10 9', '10 9 8 7', '10 9 8 7+']);
+  });
+
   it('keeps a rendered value that only the server computes', async () => {
     const { world, render, openPage, write } = await open(options);
     await write('vote', 9);

@@ -7,7 +7,7 @@ import { root } from '../../../tidy/source-files.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
 import { faultsOf } from './judge.ts';
 import { type Program, play, type Scene } from './run.ts';
-import { describeStep, drawStory, type Repertoire, type Step } from './story.ts';
+import { describeStep, drawStory, type Repertoire, type Step, withFailingStorage } from './story.ts';
 
 export interface Driver extends Repertoire {
   /** A file of this folder that exports `start(setup: Setup): App`. */
@@ -47,7 +47,10 @@ export function describeDifferences(title: string, driver: Driver): void {
     });
 
     const seeds = Array.from({ length: scaled(driver.seeds ?? 3) }, (_, at) => seed + at);
-    const drawn = seeds.map((seed) => [`seed ${seed}`, drawStory(seed, driver)] as const);
+    const drawn = seeds.map((seed) => {
+      const story = drawStory(seed, driver);
+      return [`seed ${seed}`, seed % 2 === 0 ? withFailingStorage(story, seed) : story] as const;
+    });
 
     it.each([...Object.entries(driver.stories ?? {}), ...drawn])('%s', async (name, given) => {
       const tried = await play(given, program);

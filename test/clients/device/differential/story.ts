@@ -118,6 +118,17 @@ export function drawStory(seed: number, { shapesByView, policies }: Repertoire, 
   return isOnline ? steps : [...steps, { kind: 'heal' }];
 }
 
+/** The story with a storage that fails and recovers while the device is online. Offline, it must take the writes. */
+export function withFailingStorage(story: readonly Step[], seed: number): Step[] {
+  const random = new Random(seed);
+  let isOnline = true;
+  return story.flatMap((step): Step[] => {
+    if (step.kind === 'cut' || step.kind === 'heal') isOnline = step.kind === 'heal';
+    if (step.kind === 'cut') return [{ kind: 'storage', state: 'working' }, step];
+    return isOnline && random.chance(0.2) ? [step, { kind: 'storage', state: random.pick(storageStates) }] : [step];
+  });
+}
+
 export const describeStep = (step: Step): string => Object.values(step).join(' ').trim();
 
 /** Reads steps as a failed test prints them. */

@@ -117,6 +117,20 @@ function PagesView() {
   return textsOfPages(data);
 }
 
+const pagedNodes: TypedDocumentNode<{ notes: Texts & Pick<Paged['notes'], 'pageInfo'> }> =
+  gql`query Nodes($after: String) {
+  notes(where: { text: { exists: true } }, orderBy: [{ text: ASC }], first: 2, after: $after) {
+    nodes { id text }
+    pageInfo { endCursor }
+  }
+}`;
+
+function NodesView() {
+  const { data, fetchMore } = useQuery(pagedNodes);
+  actions.more = () => fetchMore({ variables: { after: data?.notes.pageInfo.endCursor } });
+  return joined(data?.notes);
+}
+
 function CommentsView() {
   const { data, error } = useQuery(comments);
   return codeOf(error) ?? joined(data?.comments);
@@ -135,7 +149,7 @@ start(
     subscribed: SubscribedView,
     hits: HitsView,
     marked: MarkedView,
-    pages: PagesView,
+    pages: new URLSearchParams(location.search).has('nodes') ? NodesView : PagesView,
     comments: CommentsView,
     events: EventsView,
   },

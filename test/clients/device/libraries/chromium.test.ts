@@ -13,7 +13,7 @@ import { schemaOf } from './schema.ts';
 declare const app: App;
 
 const libraries = ['apollo', 'urql', 'relay'] as const;
-type Library = (typeof libraries)[number];
+type Library = (typeof libraries)[number] | 'apollo 3';
 
 const scripts = {
   apollo: 'test/clients/device/libraries/apollo-page.ts',
@@ -36,6 +36,8 @@ let server: EmbeddedServer;
 let browser: Browser;
 beforeAll(async () => {
   for (const name of libraries) served.set(name, await servePage(scripts[name]));
+  const version3 = { '@apollo/client': 'apollo-client-3' };
+  served.set('apollo 3', await servePage('test/clients/device/libraries/sign-in-page.ts', '', version3));
   server = await openServer({ ...closedSite, CORS_ORIGINS: [...served.values()].map(({ url }) => url).join() });
   browser = await openBrowser();
   await using artefacts = await compileRelay('App', await schemaOf(server), [
@@ -268,6 +270,8 @@ describe.each(libraries)('%s on the device client', (library) => {
 it.each([
   ['fetchMore with updateQuery', 'apollo', ''],
   ['fetchMore with relayStylePagination', 'apollo', '&policies'],
+  ['fetchMore without any setting', 'apollo', '&nodes'],
+  ['fetchMore with relayStylePagination and nodes', 'apollo', '&policies&nodes'],
   ['usePaginationFragment', 'relay', ''],
 ] as const)('keeps all pages of %s live, without a gap or a row twice', async (_, library, search) => {
   await using tab = await open(library, ['b', 'c', 'd', 'e', 'f'], search);
@@ -323,6 +327,26 @@ describe('Apollo on the device client', () => {
     await tab.page.evaluate((token) => localStorage.setItem('token', token), bob.token);
 
     await tab.shows({ texts: 'x', events: 'x' });
+  });
+
+  it('is loading between two users under Apollo 3, and then shows the next', async () => {
+    await using tab = await open('apollo 3', ['secret']);
+    const bob = await addMember(server, 'bob');
+    await upsert(server, 'notes', { project: bob.name, text: 'x' });
+    await tab.mount({ texts: 'secret' });
+
+    for (const { token, texts } of [
+      { token: bob.token, texts: 'x' },
+      { token: '', texts: 'no notes' },
+    ]) {
+      await tab.page.evaluate(async (token) => {
+        localStorage.setItem('token', token);
+        await app.actions.refetch?.();
+      }, token);
+      await tab.shows({ texts });
+      await tab.showedOnly({ texts: 'loading' }, { texts });
+      await tab.mount({ texts });
+    }
   });
 
   it('keeps local fields reactive beside live ones', async () => {

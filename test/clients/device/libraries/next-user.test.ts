@@ -267,7 +267,10 @@ describe.each([
       const live = liveQueryOptions(parse('subscription { notes { nodes { text } } }'));
       const observer = new QueryObserver(client, live);
       const screen = new Screen();
-      const leave = observer.subscribe(screen.show);
+      const leave = observer.subscribe((result) => {
+        screen.show(result);
+        expect.soft(result.isPending || result.data !== undefined, 'is pending or has data').toBe(true);
+      });
       onTestFinished(async () => {
         leave();
         client.clear();
