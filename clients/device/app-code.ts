@@ -48,7 +48,7 @@ export class ResolverFailedError extends NotSyncedError {
   }
 }
 
-/** Reports each distinct failure once. An unsent row lacks the values that the server assigns, so it proves no fault. */
+/** Reports each field once. An unsent row lacks the values that the server assigns, so it proves no fault. */
 export function reportFailures(holes: readonly Hole[]): void {
   const reported = new Set<string>();
   for (const { reason, within, path } of holes) {
