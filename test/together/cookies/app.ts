@@ -28,7 +28,10 @@ export const collections = defineCollections(
       { access: { read: [byMember, role('auditor')], create: byMember, update: byMember } },
     ),
   },
-  { sinks: { teams: feed({ collections: ['teams'], read: signedIn }) } },
+  {
+    sinks: { teams: feed({ collections: ['teams'], read: signedIn }) },
+    extend: (builder) => builder.mutationField('ping', (t) => t.boolean({ resolve: () => true })),
+  },
 );
 
 export const asAdmin = { authorization: `Bearer ${adminSecret}` };

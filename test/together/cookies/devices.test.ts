@@ -41,6 +41,24 @@ describe.each([
     expect(shown[0]).toContain('of ann');
   });
 
+  it('asks who is signed in after a mutation that only the server runs', async () => {
+    await using world = await World.open();
+    const { openTab, added, device, sessions } = await open(world);
+    const { client, shown } = openTab();
+    await client.synced();
+    device.line.delay(50);
+    // The new cookie stands for one that the answer of a sign-in sets.
+    const signIn = client.execute('mutation { ping }');
+    await world.pass(75);
+    device.cookie = sessions.signIn('bob');
+
+    expect((await signIn).extensions.source).toBe('server');
+    await client.execute(addNote, { text: 'next' });
+    await client.synced();
+    expect(await added()).toEqual(['next by bob']);
+    expect(shown.at(-1)).toEqual(['of bob', 'next by bob']);
+  });
+
   it.each(['cut', 'freeze'] as const)('knows the last of several users at a start after a %s', async (fault) => {
     await using world = await World.open();
     const { openTab, added, device, sessions } = await open(world);

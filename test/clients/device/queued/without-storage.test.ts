@@ -1,8 +1,11 @@
 /** Mutations on a device whose storage fails or hangs. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Client, ClientOptions, LogEntry } from '../../../../clients/client/api/types.ts';
 import { storageFaults } from '../../../world/storage/disk.ts';
+import { openWorld } from '../../../world/present.ts';
+import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
+import { addPhoto, app, crewSite, imagesAt, newCrew, photoOf } from '../files/crew.ts';
 import { openField, shownBy, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 
@@ -287,4 +290,42 @@ it('drops kept queries to make room for a mutation offline', async () => {
   expect(trace.map(({ to }) => to)).toEqual(['preparing', 'storing', 'freeing', 'storing', 'queued']);
   await recover();
   expect(await stored()).toEqual({ notes: ['a'], visits: 1 });
+});
+
+describe.each([
+  ['fails', () => Promise.reject(new Error('the disk is lost'))],
+  ['hangs', () => new Promise<never>(() => {})],
+])('a mutation with a file, if the storage %s,', (_, update) => {
+  async function openCrew() {
+    await openWorld();
+    const site = await World.present.openSite({ settings: crewSite });
+    const { ann, job } = await newCrew(site);
+    const client = await ann.syncedTab(app);
+    const addFile = async () => (await client.files.add(photoOf(2_000), { filename: 'valve.jpg' })).id;
+    const breakStorage = () => vi.spyOn(ann.storage, 'update').mockImplementation(update);
+    return { job, client, addFile, breakStorage, images: () => imagesAt(site.at(0), job) };
+  }
+
+  it('is committed if the server has the file', async () => {
+    const { job, client, addFile, breakStorage, images } = await openCrew();
+    const image = await addFile();
+    await client.execute(addPhoto, { job, image });
+    await client.synced();
+    breakStorage();
+
+    expect(codeOf(await World.present.within(10_000, client.execute(addPhoto, { job, image })))).toBeUndefined();
+    expect(await images()).toMatchObject([{ id: image }, { id: image }]);
+  });
+
+  it('fails if the server lacks the file', async () => {
+    const { job, client, addFile, breakStorage, images } = await openCrew();
+    client.files.pause();
+    const image = await addFile();
+    breakStorage();
+
+    expect((await World.present.within(10_000, client.execute(addPhoto, { job, image }))).errors).toMatchObject([
+      { message: expect.stringContaining('once its files are uploaded'), extensions: { code: 'STORAGE_FAILED' } },
+    ]);
+    expect(await images()).toEqual([]);
+  });
 });
