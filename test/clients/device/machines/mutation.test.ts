@@ -245,5 +245,10 @@ test('only these states hold up the next mutation', () => {
   ];
 
   expect(kindsWhere(blocksNextStart)).toEqual(['called', 'preparing', 'probing']);
-  expect(kindsWhere(blocksNextSend)).toEqual([...kindsWhere(blocksNextStart), 'storing', 'freeing', 'sendingFromMemory']);
+  expect(kindsWhere(blocksNextSend)).toEqual([
+    ...kindsWhere(blocksNextStart),
+    'storing',
+    'freeing',
+    'sendingFromMemory',
+  ]);
 });

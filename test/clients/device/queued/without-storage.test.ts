@@ -1,8 +1,8 @@
 /** Mutations on a device whose storage fails or hangs. */
 import { describe, expect, it, vi } from 'vitest';
 import type { Client, ClientOptions, LogEntry } from '../../../../clients/client/api/types.ts';
-import { storageFaults } from '../../../world/storage/disk.ts';
 import { openWorld } from '../../../world/present.ts';
+import { storageFaults } from '../../../world/storage/disk.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { addPhoto, app, crewSite, imagesAt, newCrew, photoOf } from '../files/crew.ts';
