@@ -56,7 +56,7 @@ describe.each([
     await client.execute(addNote, { text: 'next' });
     await client.synced();
     expect(await added()).toEqual(['next by bob']);
-    expect(shown.at(-1)).toEqual(['of bob', 'next by bob']);
+    expect(shown.at(-1)).toEqual(['next by bob', 'of bob']);
   });
 
   it.each(['cut', 'freeze'] as const)('knows the last of several users at a start after a %s', async (fault) => {

@@ -34,7 +34,7 @@ interface Tools {
 
 /** Only the server gives a topic its number, so `num` fails on the device for a new one. */
 const resolvers = {
-  Topic: { num: ({ number }: { number?: number }) => number },
+  Topic: { num: ({ number }: { readonly number: number | null }) => number as number },
   Mutation: {
     bump: (_: unknown, { id }: { id: string }, { get, update }: Tools) =>
       get('jobs', id) ? update('jobs', id, { increment: { votes: 1 } }) : null,
@@ -43,7 +43,7 @@ const resolvers = {
 
 const collections = defineCollections(stored, {
   extend(builder, { shared }) {
-    builder.objectField('Topic', 'num', (t) => t.int({ resolve: shared(resolvers.Topic.num as never) }));
+    builder.objectField('Topic', 'num', (t) => t.int({ resolve: shared(resolvers.Topic.num) }));
     builder.objectField('Topic', 'loud', (t) => t.string({ resolve: ({ title }) => `${title}!` }));
     const args = builder.args((arg) => ({ id: arg.id({ required: true }) }));
     builder.mutationField('bump', (t) =>

@@ -213,17 +213,20 @@ describe('a mutation from memory', () => {
     field.disk.fail('is blocked');
     await field.noticeFault();
     await field.world.pass(1_000);
-    return field;
+    async function loseAnswer() {
+      field.line.delay(200);
+      const result = write(field.client, 'b');
+      while (!(await field.stored()).notes.includes('b')) await field.world.pass(20);
+      field.line.cut();
+      return { result };
+    }
+    return { ...field, loseAnswer };
   }
 
   it('is repeated after a lost answer, and committed once', async () => {
-    const { world, line, client, stored } = await openBlocked();
-    line.delay(200);
-    const result = write(client, 'b');
-    await world.pass(300);
-    line.cut();
+    const { world, line, stored, loseAnswer } = await openBlocked();
+    const { result } = await loseAnswer();
     await world.pass(3_000);
-    expect((await stored()).notes).toEqual(['a', 'b']);
     line.heal();
 
     expect(await result).toMatchObject({ data: { createNote: { note: { _id: 'b' } } } });
@@ -231,15 +234,32 @@ describe('a mutation from memory', () => {
   });
 
   it('says that it may have been committed if the answer never comes', async () => {
-    const { world, line, client } = await openBlocked();
-    line.delay(200);
-    const result = write(client, 'b');
-    await world.pass(300);
-    line.cut();
+    const { world, loseAnswer } = await openBlocked();
+    const { result } = await loseAnswer();
 
     expect((await world.within(12_000, result)).errors).toMatchObject([
       { message: expect.stringContaining('may have been committed'), extensions: { code: 'OUTCOME_UNKNOWN' } },
     ]);
+  });
+
+  it('is not committed after its refusal, by an attempt that the network has delayed', async () => {
+    const { world, site, device, tab } = await openBlocked();
+    await tab.close();
+    const delayed: (() => Promise<Response>)[] = [];
+    const fetch: ClientOptions['fetch'] = (address, init) => {
+      const send = (): Promise<Response> => globalThis.fetch(address, { ...init, signal: null });
+      if (delayed.length > 0 || !String(init.body).includes('cellar')) return send();
+      delayed.push(send);
+      return Promise.reject(new TypeError('Failed to fetch'));
+    };
+    const { client } = device.openTab({ sync: [{ collection: 'notes' }], fetch });
+    await world.until(() => client.status.get().isConnected);
+
+    expect(codeOf(await client.execute(forbidden))).toBe('FORBIDDEN');
+    await upsert(site.at(0), 'jobs', { _id: 'cellar' });
+    await upsert(site.at(0), 'crews', { job: 'cellar', user: 'ann' });
+    await world.pass(1_000);
+    expect(await (await delayed[0]?.())?.text()).toContain('IDEMPOTENCY_MISMATCH');
   });
 
   it.each([
