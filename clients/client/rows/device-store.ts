@@ -50,6 +50,10 @@ export interface ArrivedBatch {
 /** Each commit goes through the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
 const operationsPerMillisecond = 10;
 
+const probeKey = 'probe';
+/** About the size of a small queued mutation. */
+const probeLength = 500;
+
 const failureOf = (error: unknown) =>
   new StorageError(storageErrorOf(error).cause, 'Until it can, changes need a connection');
 
@@ -275,13 +279,24 @@ export class DeviceStore {
       }
       saved();
       this.#included.clear();
-      this.#retry.cancel();
-      this.error.set(undefined);
+      await this.#endFailure();
     } catch (error) {
       this.#failed(error);
       if (storageErrorOf(error).isFull) this.#options.full();
     }
     await inSlices(this.#show());
+  }
+
+  /** A full storage still takes a commit that does not grow, so only a larger entry shows that it has room again. */
+  async #endFailure(): Promise<void> {
+    const setProbe = (value?: string) => this.#options.storage.update([], () => new Map([[probeKey, value]]));
+    try {
+      if (this.error.get()?.isFull) await setProbe(' '.repeat(probeLength)).then(() => setProbe());
+      this.#retry.cancel();
+      this.error.set(undefined);
+    } catch (error) {
+      this.#failed(error);
+    }
   }
 
   *#show(): Steps<void> {

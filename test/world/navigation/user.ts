@@ -171,6 +171,8 @@ export class User {
   }
 
   breakStorage(breakdown: Breakdown): void {
+    // To make room, the client gives up kept queries.
+    if (breakdown.fault === 'is full') this.visited.clear();
     this.#forgetVisitsSince(World.present.now - storingMilliseconds);
     if (breakdown.onset === 'page load' && breakdown.reach === 'one tab') this.changeTabs('open');
     else if (breakdown.onset === 'page load') this.crash();

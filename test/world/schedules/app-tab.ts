@@ -2,7 +2,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Client, ClientOptions, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
-import { collectionOf, idOf, type Name, type Screen, type Sight, type View, type Write } from '../model/journal.ts';
+import {
+  collectionOf,
+  idOf,
+  type Name,
+  type Receipts,
+  type Screen,
+  type Sight,
+  type View,
+  type Write,
+} from '../model/journal.ts';
 import { passingCodesOf } from '../model/storage.ts';
 import type { Outages } from '../storage/outages.ts';
 import { resolvers } from './clinic.ts';
@@ -210,8 +219,7 @@ export class AppTab {
 
   #takeWhole(name: string, data: unknown, reader: string, source: Result['extensions']['source']): void {
     // The server's answers travel beside the sync, so either may be ahead.
-    const known = new Set([...(this.#outages.isOn ? [] : this.#inherited), ...this.#known]);
-    const ofDevice = source === 'device' && { device: this.#user, known };
+    const ofDevice = source === 'device' && { device: this.#user, known: this.#dueWrites() };
     const ofList = name in lists &&
       name !== 'all' && { asksFor: (document: Name) => this.#lists(name, screen, document) };
     const ofPage = name === this.#page?.name && { asksFor: this.#page.asksFor };
@@ -219,6 +227,12 @@ export class AppTab {
     if (name !== 'two watches') this.#views.set(name, { screen, isLatest: true });
     if (source !== 'device') return;
     for (const number of screen.receipts) this.#known.add(number);
+  }
+
+  /** The writes that the device must show. During an outage, it need not show those that it could not store. */
+  #dueWrites(): Receipts {
+    if (!this.#outages.isOn) return new Set([...this.#inherited, ...this.#known]);
+    return new Set([...this.#known].filter((number) => !this.#recorder.write(number)?.mayBeFromMemory));
   }
 
   /**

@@ -139,6 +139,26 @@ describe.each(storageFaults)('a storage that %s', (fault) => {
   });
 });
 
+it('stays unavailable while a full storage takes only commits that do not grow', async () => {
+  await using world = await World.open();
+  const { openTab, device } = await open(world);
+  const { client, statuses } = openTab();
+  await world.settled();
+  const keys = [...(await device.storage.read('')).keys()];
+  device.goOffline();
+  device.disk.fail('is full');
+
+  await client.execute(addNote, { text: 'too much' });
+  await world.pass(120_000);
+  expect(client.status.get()).toMatchObject({ storage: 'unavailable', error: { code: 'STORAGE_FAILED' } });
+
+  device.disk.heal();
+  device.goOnline();
+  await world.pass(120_000);
+  expect(statuses).toEqual(['opening', 'ready', 'unavailable', 'opening', 'ready']);
+  expect([...(await device.storage.read('')).keys()]).toEqual(keys);
+});
+
 it.each(['is full', 'is blocked'] as const)('keeps a scope that the app adds while the storage %s', async (fault) => {
   await using world = await World.open();
   const { openTab, device } = await open(world);
