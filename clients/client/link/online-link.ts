@@ -12,7 +12,7 @@ import { Waiters } from './waiters.ts';
 /** What a link tells and asks the device, once there is one. */
 export interface LinkedDevice {
   /** @returns a test whether the server has all mutations that are queued now */
-  queuedWrites(): (skipsStored: boolean) => boolean;
+  queuedWrites(): () => boolean;
   /** Gets the causality token of each answer. */
   contacted(token: string | undefined): void;
 }
@@ -47,11 +47,11 @@ export class OnlineLink {
 
   /**
    * @returns a test whether an operation that is made now may be sent without overtaking a queued mutation. While the
-   * storage hangs, the stored ones cannot move, so only those that go from memory instead are awaited.
+   * storage hangs, the queue cannot move, so nothing waits for it.
    */
   earlierWrites(): () => boolean {
     const haveArrived = this.device?.queuedWrites() ?? (() => true);
-    return () => haveArrived(this.#storage.get().kind === 'hanging');
+    return () => this.#storage.get().kind === 'hanging' || haveArrived();
   }
 
   /** Notes the request of a mutation whose effect the device has shown, but that the storage did not take. */

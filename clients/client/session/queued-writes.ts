@@ -7,14 +7,13 @@ import type { DeviceStore } from '../rows/device-store.ts';
 const uploadPatienceMilliseconds = 3_000;
 
 /** @returns a test whether the server has all mutations that are queued now */
-export function queuedWritesOf(store: DeviceStore, queue: OperationQueue): (skipsStored: boolean) => boolean {
+export function queuedWritesOf(store: DeviceStore, queue: OperationQueue): () => boolean {
   const now = queue.outbox.now();
   const begunAt = performance.now();
   const skipsUploads = () => queue.uploads?.isPaused || performance.now() - begunAt > uploadPatienceMilliseconds;
-  const isAwaited = (write: OutboxWrite, skipsStored: boolean) => {
-    if (skipsStored && queue.store.writes.has(write.key)) return false;
+  const isAwaited = (write: OutboxWrite) => {
     if (write.state === 'accepted' || write.made.last > now) return false;
     return !(skipsUploads() && queue.isAside(write));
   };
-  return (skipsStored) => store.findPending((write) => isAwaited(write, skipsStored)) === undefined;
+  return () => store.findPending(isAwaited) === undefined;
 }
