@@ -35,7 +35,7 @@ export async function isOnline({ connection, user }: OnlineLink): Promise<boolea
 const hasHeard = ({ connection }: OnlineLink, milliseconds: number): boolean =>
   connection.status.get().isConnected && performance.now() - connection.watchdog.heardAt < milliseconds;
 
-/** Like `isOnline`, but gives up sooner on a silent network. It is for a caller that has the device's answer at hand. */
+/** Like `isOnline`, but gives up sooner on a silent network. It is for a caller that has the device's answer. */
 export async function isHeardSoon(link: OnlineLink): Promise<boolean> {
   const { quietMilliseconds } = lineLimits;
   const ended = new AbortController();

@@ -1,9 +1,9 @@
 /**
  * One user's rows and queued mutations, in this tab's memory and in the storage that all tabs share.
  *
- * One transaction stores new rows and their token, and deletes the mutations whose effects those rows include. Otherwise
- * a reload could show an effect twice, or not at all. The transaction changes nothing if another tab has stored rows or
- * sent mutations since this tab last read them (V4).
+ * One transaction stores new rows and their token, and deletes the mutations whose effects those rows include.
+ * Otherwise a reload could show an effect twice, or not at all. The transaction changes nothing if another tab has
+ * stored rows or sent mutations since this tab last read them (V4).
  */
 
 import type { Steps } from '../../../replica/environment/turns.ts';
@@ -47,7 +47,7 @@ export interface ArrivedBatch {
   apply(): Steps<void>;
 }
 
-/** Each commit goes through the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
+/** Each commit reads the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
 const operationsPerMillisecond = 10;
 
 const probeKey = 'probe';

@@ -68,7 +68,7 @@ export class Absence {
     return user;
   }
 
-  /** Keeps only a mutation that the user's device would have queued. Any other, such as a sign-in, may hold a secret. */
+  /** Keeps only a mutation that the device would have queued. Any other, such as a sign-in, may hold a secret. */
   async keep(known: User | undefined, request: ClientRequest, result: Result): Promise<void> {
     const user = await this.begin(known);
     const hashed = user === undefined ? undefined : await storedManifest(partOf(this.#storage, user));
