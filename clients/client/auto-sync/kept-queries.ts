@@ -88,6 +88,7 @@ export class KeptQueries {
   readonly #storageCalls = new Lock();
   #unrecognizedKeys: readonly string[] = [];
   #lastUse = 0;
+  #hasLoadFailed = false;
 
   constructor(options: KeptQueriesOptions) {
     const { device, signal, storage } = options;
@@ -106,8 +107,9 @@ export class KeptQueries {
   }
 
   /** Takes over the stored queries, but keeps unsaved changes. @returns false if the storage fails */
-  load(): Promise<boolean> {
-    this.#announce({ isNew: true });
+  async load(): Promise<boolean> {
+    // Each answer of another tab starts a plan, which repeats a failed load. Asking again would make that a busy loop.
+    if (!this.#hasLoadFailed) this.#announce({ isNew: true });
     const read = async () => {
       const known = [...this.all.keys()];
       const found = await this.#options.storage.read(prefix);
@@ -117,7 +119,9 @@ export class KeptQueries {
       this.isLoaded = true;
       return true;
     };
-    return this.#storageCalls.run(read).catch(() => false);
+    const hasLoaded = await this.#storageCalls.run(read).catch(() => false);
+    this.#hasLoadFailed = !hasLoaded;
+    return hasLoaded;
   }
 
   /** Resolves once all changes so far are stored, or with the error of the storage. The next call tries again. */
