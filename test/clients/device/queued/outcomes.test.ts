@@ -8,7 +8,15 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Client, ClientOptions, LogEntry } from '../../../../clients/client/api/types.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
-import { anyone, collection, counter, defineCollections, int, string } from '../../../../definitions/language.ts';
+import {
+  anyone,
+  collection,
+  counter,
+  defineCollections,
+  int,
+  type Resolvers,
+  string,
+} from '../../../../definitions/language.ts';
 import { adminSecret } from '../../../server/identity/tokens.ts';
 import { root } from '../../../tidy/source-files.ts';
 import type { Tab } from '../../../world/device.ts';
@@ -27,10 +35,7 @@ const stored = {
   jobs: collection('Job', { votes: counter() }, { access }),
 };
 
-interface Tools {
-  get(collection: string, id: string): unknown;
-  update(collection: string, id: string, change: object): unknown;
-}
+type Tools = Parameters<NonNullable<NonNullable<Resolvers<typeof stored>['Mutation']>[string]>>[2];
 
 /** Only the server gives a topic its number, so `num` fails on the device for a new one. */
 const resolvers = {
@@ -47,7 +52,7 @@ const collections = defineCollections(stored, {
     builder.objectField('Topic', 'loud', (t) => t.string({ resolve: ({ title }) => `${title}!` }));
     const args = builder.args((arg) => ({ id: arg.id({ required: true }) }));
     builder.mutationField('bump', (t) =>
-      t.field({ type: 'Job', nullable: true, args, resolve: shared(resolvers.Mutation.bump as never) }),
+      t.field({ type: 'Job', nullable: true, args, resolve: shared(resolvers.Mutation.bump) }),
     );
   },
 });
@@ -78,7 +83,7 @@ async function open(options: Partial<ClientOptions> = {}) {
   await upsert(server, 'topics', { _id: 't', title: 'old', number: 1 });
   await upsert(server, 'jobs', { _id: 'j' });
   const device = await world.openDevice({ name: 'visitor', server });
-  const tab = device.openTab({ sync: [{ collection: 'topics' }], resolvers: resolvers as never, ...options });
+  const tab = device.openTab({ sync: [{ collection: 'topics' }], resolvers, ...options });
   await tab.client.synced();
   device.line.delay(200);
   return {
