@@ -86,7 +86,7 @@ export function withoutIncompleteRows({ seen, ...result }: PageResult): Result {
   return rearranged(partial, without(result.data, incomplete) as Result['data']);
 }
 
-/** The result without a null in any non-null field. If need be it has only errors, as if the server were unreachable. */
+/** The result with no null in a non-null field. If need be it has only errors, as if the server were unreachable. */
 export function typeSafe(given: PageResult): Result {
   const result = withoutIncompleteRows(given);
   return lacksNonNull(result) ? { errors: result.errors, extensions: result.extensions } : result;

@@ -103,7 +103,6 @@ export async function openChat(world: World, usesCookies = false): Promise<Site>
   const site = await world.openSite({ ...(usesCookies ? withCookies : withTokens), settings });
   for (const _id of ['ours', 'theirs']) await upsert(site.at(0), 'chats', { _id });
   await upsert(site.at(0), 'memberships', { chat: 'ours', user: 'ann' });
-  await upsert(site.at(0), 'memberships', { chat: 'theirs', user: 'bob' });
   await upsert(site.at(0), 'messages', { chat: 'theirs', rank: bobsRank });
   for (const rank of firstRanks) await writeAt(site, { action: 'add', rank });
   return site;

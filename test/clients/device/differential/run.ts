@@ -4,6 +4,7 @@ import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { Bundle } from '../../../world/platform/bundles.ts';
 import { Page } from '../../../world/platform/page.ts';
 import { World } from '../../../world/world.ts';
+import { upsert } from '../../adapters/members.ts';
 import type { App, Frame, Setup } from './app.ts';
 import { cookieOf, idOf, messageOf, openChat, writeAt } from './chat.ts';
 import { bobsRank, firstRanks, type Person, pinnedRank, type SignIn, type Step, type Write } from './story.ts';
@@ -44,6 +45,7 @@ export async function play(
   await using world = await World.open();
   const usesCookies = story.some(({ kind }) => kind === 'cookie' || kind === 'mutation');
   const site = await openChat(world, usesCookies);
+  await upsert(site.at(0), 'memberships', { chat: 'theirs', user: 'bob' });
   const tokens = { ann: await tokenOf({ sub: 'ann' }), bob: await tokenOf({ sub: 'bob' }), nobody: undefined };
   let person: Person = usesCookies ? 'nobody' : 'ann';
   const device = await world.openDevice({ name: 'ann', token: tokens[person], server: site.at(0) });
