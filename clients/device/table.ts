@@ -7,10 +7,12 @@ import { spellFilter } from '../../replica/query/filters/spelling.ts';
 import { isMembersPath } from '../../replica/query/members.ts';
 import { isSearchPath, searchAt } from '../../replica/query/text/search.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import type { Value } from '../../replica/values/value.ts';
+import { equalValues, type Value } from '../../replica/values/value.ts';
 import { HashIndex } from './hash-index.ts';
 import { entryOf } from './keyed.ts';
+import { boundsOf } from './needs/bounds.ts';
 import type { Pace } from './pace.ts';
+import { RangeIndex } from './range-index.ts';
 import type { Follower, Row, Slot } from './row.ts';
 import { type Matches, matchesAmong, type View, type ViewClass } from './views.ts';
 import { WordIndex } from './word-index.ts';
@@ -49,6 +51,7 @@ export class Table implements Rows {
   readonly #rows = new Map<string, Row>();
   readonly #removed = new Set<string>();
   readonly #hashIndexes = new Indexes<HashIndex>();
+  readonly #rangeIndexes = new Indexes<RangeIndex>();
   readonly #wordIndexes = new Indexes<WordIndex>();
   /** For each scan under way, the changes since it began. */
   readonly #backlogs = new Set<Change[]>();
@@ -68,8 +71,8 @@ export class Table implements Rows {
   }
 
   set(id: string, slot: Slot): void {
-    const followers = this.views.size + this.#hashIndexes.ready.size + this.#wordIndexes.ready.size;
-    if (followers + this.#backlogs.size > 0) this.#follow({ before: this.#rows.get(id), after: slot });
+    const indexes = this.#hashIndexes.ready.size + this.#rangeIndexes.ready.size + this.#wordIndexes.ready.size;
+    if (indexes + this.views.size + this.#backlogs.size > 0) this.#follow({ before: this.#rows.get(id), after: slot });
     if (slot) this.#rows.set(id, slot);
     else this.#rows.delete(id);
     if (slot === null) this.#removed.add(id);
@@ -138,9 +141,11 @@ export class Table implements Rows {
     if (this.#changesInUpdate > fewRows + this.#rows.size / 16) {
       this.views.clear();
       this.#hashIndexes.ready.clear();
+      this.#rangeIndexes.ready.clear();
     }
     for (const backlog of this.#backlogs) backlog.push(change);
     for (const index of this.#hashIndexes.ready.values()) follow(index, change);
+    for (const index of this.#rangeIndexes.ready.values()) follow(index, change);
     for (const index of this.#wordIndexes.ready.values()) follow(index, change);
     for (const view of this.views.values()) follow(view, change, view.matches.isMatch);
   }
@@ -160,7 +165,7 @@ export class Table implements Rows {
           const lists = lengthOf(best) > fewRows ? this.#lookUp(part) : undefined;
           if (lengthOf(lists) < lengthOf(best)) best = lists;
         }
-        return best;
+        return lengthOf(best) > fewRows ? this.#narrowedByRange(filter, best) : best;
       }
       case 'or': {
         const parts = filter.filters.map((part) => this.#lookUp(part));
@@ -176,6 +181,19 @@ export class Table implements Rows {
       default:
         return undefined;
     }
+  }
+
+  /** Uses the first field that has both a lower and an upper bound, if that leaves fewer candidates. */
+  #narrowedByRange(filter: Filter, lists: Lists | undefined): Lists | undefined {
+    const bounds = boundsOf(filter);
+    for (const { path, value } of bounds.filter(({ kind }) => kind[0] === 'g')) {
+      const upper = bounds.find((other) => other.kind[0] === 'l' && equalValues(other.path, path));
+      if (upper === undefined) continue;
+      const index = this.#indexIn(this.#rangeIndexes, nameOfPath(path), (rows) => new RangeIndex(path).filled(rows));
+      const rows = index.between(value, upper.value);
+      return rows.length < lengthOf(lists) ? [rows] : lists;
+    }
+    return lists;
   }
 
   #having(path: Path, values: readonly Value[]): Lists {

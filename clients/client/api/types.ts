@@ -170,7 +170,7 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
 interface AddedMembers<Collections> {
   /** For `useConflicts`. A row is named by its global `id`, or by an `_id` that no other collection has. */
   readonly conflicts: Store<ConflictsById>;
-  /** Resolves once the device can answer a query offline. @throws {RequestError} it never will */
+  /** Resolves once all that a query needs offline is stored. @throws {RequestError} it does not fit, or is invalid */
   preload<Variables = Fields>(
     document: Document<unknown, Variables>,
     variables?: NoInfer<Variables>,

@@ -33,6 +33,7 @@ export interface PreloadsOptions {
   readonly signal: AbortSignal;
   readonly kept: KeptQueries;
   readonly status: Status;
+  /** Asks for another plan, and has the waiting preloads look again. */
   changed(): void;
 }
 
@@ -62,8 +63,12 @@ export class Preloads {
 
   constructor(options: PreloadsOptions) {
     const { storage, device, signal } = options;
+    const hear = (changes: readonly Change[]) => {
+      this.#take(changes);
+      options.changed();
+    };
     this.#options = options;
-    this.#tell = joinTabs<readonly Change[]>(`tideline preloads ${device}`, (changes) => this.#take(changes), signal);
+    this.#tell = joinTabs<readonly Change[]>(`tideline preloads ${device}`, hear, signal);
     this.loaded = this.#writes.run(() => this.#load()).catch(ignore);
     storage.onEnd((end) => end === 'lost' && this.#change([...this.#records]));
   }
@@ -141,6 +146,8 @@ export class Preloads {
     for (const [key] of changes) this.#unsaved.add(key);
     this.#tell(changes);
     this.#take(changes);
+    // Only a new preload can change what fits, and a plan takes time for each kept query.
+    if (changes.some(([, record]) => record?.state === 'pending')) this.#options.changed();
     // A preload awaits its own save, and the storage's state reports the failure of any other.
     this.save().catch(ignore);
   }
@@ -153,7 +160,6 @@ export class Preloads {
       else this.#dropped.delete(key);
     }
     this.#report();
-    this.#options.changed();
   }
 
   #report(): void {

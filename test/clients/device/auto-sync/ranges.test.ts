@@ -56,9 +56,7 @@ it.each(['days with gaps', 'days of teams', 'tiles of a map'] as const)('keeps 2
   expectKept(name, 250, 'at once'),
 );
 
-it.each(names)('keeps more %s than it has scopes, one after the other', (name) =>
-  expectKept(name, Number(process.env.N ?? 70), 'in turn'),
-);
+it.each(names)('keeps more %s than it has scopes, one after the other', (name) => expectKept(name, 70, 'in turn'));
 
 it.each([jobsQuery(), jobsQuery('first: 50')])('keeps more visited days than it has scopes: %s', async (text) => {
   const { openTab, visit, restartOffline, expectOnDevice } = await openCalendar({ days: 70 });
@@ -67,6 +65,20 @@ it.each([jobsQuery(), jobsQuery('first: 50')])('keeps more visited days than it 
 
   const { client } = restartOffline(tab);
   for (const day of range(70)) await expectOnDevice(client, text, days(day));
+});
+
+it('answers ranges as the server does while rows enter, leave and move within them', async () => {
+  const { world, upsert, atServer, openTab, expectOnDevice } = await openCalendar({ days: 30 });
+  const { client } = openTab({ sync: [{ collection: 'jobs' }] });
+  await client.synced();
+  const inclusive = jobsQuery().replace('lt:', 'lte:');
+  for (const step of range(12)) {
+    const moved = { _id: `j${step}-1`, startsAt: step % 4 === 0 ? null : timeOf((7 * step) % 5) };
+    await upsert('Job', [moved, { _id: `new${step}`, title: `new ${step}`, startsAt: timeOf(step % 5) }]);
+    await atServer(`mutation { removeJob(id: "j${step % 5}-2") { __typename } }`);
+    await world.pass(200);
+    for (const text of [jobsQuery(), inclusive]) await expectOnDevice(client, text, days(step % 4, (step % 4) + 2));
+  }
 });
 
 const preloadDays = (client: Client, text: string, all: readonly number[]) =>
