@@ -1,4 +1,4 @@
-/** Combined scopes of ranges (V76), between release 0.3.0 and today's client and server. */
+/** Combined scopes of ranges (V150), between release 0.3.0 and today's client and server. */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { days, jobsQuery, openCalendar } from '../clients/device/auto-sync/calendar.ts';
 import { range } from '../clients/device/auto-sync/chats.ts';

@@ -106,6 +106,8 @@ export class AutoSync {
       release();
       // Nothing expires offline, so there only dropping the newest query keeps their number bounded.
       if (isSurplus && !this.kept.isInUse(key)) this.kept.drop([key]);
+      // A mounted query may have been kept beyond the budget.
+      if (this.queries.size > this.budget.queries) this.derived?.changed();
     };
   }
 

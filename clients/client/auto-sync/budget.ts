@@ -28,7 +28,7 @@ export interface Admission {
  * - `preloaded` is higher, so that a preload which has only just fitted does not leave when it gains a row.
  * - `visits` is theirs even if preloads have taken the usual share, or the app's first screen would not open offline.
  */
-const shares = { usual: 0.8, preloaded: 0.9, visits: 0.1 };
+const shares = { usual: 0.8, preloaded: 0.85, visits: 0.1 };
 
 /** A group may have several scopes until they are merged. So of 100 scopes, the usual share admits 60 groups. */
 const groupsPerScope = 0.75;
@@ -85,6 +85,8 @@ export class Admissions {
     const usual = this.#limitsAt(shares.usual);
     const preloaded = this.#limitsAt(shares.preloaded);
     const reserved = this.#limitsAt(shares.visits);
+    // The number of preloads never keeps a mounted screen off the device.
+    const reservedInUse = { ...reserved, queries: usual.queries };
     const admitted: Candidate[] = [];
     const exceeded = new Map<string, Limit>();
     const needs = new Needs();
@@ -95,7 +97,8 @@ export class Admissions {
       const isVisit = candidate.standing === 'visited';
       const limits = isVisit || candidate.standing === 'pending' ? usual : preloaded;
       const { cost, newGroups } = this.#priceOf(candidate, needs, groups);
-      const isReserved = (name: Limit) => isVisit && ofVisits[name] + cost[name] <= reserved[name];
+      const reserve = candidate.isInUse ? reservedInUse : reserved;
+      const isReserved = (name: Limit) => isVisit && ofVisits[name] + cost[name] <= reserve[name];
       const limit = limitNames.find(
         (name) => cost[name] > 0 && total[name] + cost[name] > limits[name] && !isReserved(name),
       );

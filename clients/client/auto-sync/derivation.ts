@@ -85,7 +85,7 @@ export class Derivation implements DerivedScopes {
   }
 
   /**
-   * Resolves once the storage has all that the query needs offline, or the device closes (V77).
+   * Resolves once the storage has all that the query needs offline, or the device closes (V151).
    * @throws {RequestError}
    */
   async preload(request: ClientRequest): Promise<void> {

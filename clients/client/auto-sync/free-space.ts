@@ -1,4 +1,4 @@
-/** Makes room in a full storage by giving up kept queries with their rows. That needs no server (V78). */
+/** Makes room in a full storage by giving up kept queries with their rows. That needs no server (V152). */
 import type { Steps } from '../../../replica/environment/turns.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
 import { needsOf, unionOf } from './arrangement.ts';
@@ -25,7 +25,7 @@ const sharePerStep = 0.25;
 export async function freeSpace(parts: PlannerOptions, planner: Planner): Promise<boolean> {
   const { host, kept } = parts;
   await host.store.reshape(() => surveyAll(kept, parts.surveys));
-  const { keys, giveUp } = leastValuable(parts, planner);
+  const { keys, giveUp } = await leastValuable(parts, planner);
   const formerSize = sizeOfRows(parts);
   const hasAny = keys.length > 0;
   while (keys.length > 0 && !host.signal.aborted) {
@@ -38,7 +38,7 @@ export async function freeSpace(parts: PlannerOptions, planner: Planner): Promis
   return hasAny;
 }
 
-function leastValuable({ host, kept, preloads, surveys }: PlannerOptions, planner: Planner) {
+async function leastValuable({ host, kept, preloads, surveys }: PlannerOptions, planner: Planner) {
   const oldestFirst = [...kept.all].sort(([, a], [, b]) => a.usedAt - b.usedAt).map(([key]) => key);
   const unused = oldestFirst.filter((key) => !kept.isInUse(key));
   const drop = (keys: readonly string[]) => kept.drop(keys.filter((key) => !kept.isInUse(key)));
@@ -57,7 +57,17 @@ function leastValuable({ host, kept, preloads, surveys }: PlannerOptions, planne
     for (const key of keys) planner.exclude(key, notStored);
     kept.setFailures({ ...kept.failures, ...Object.fromEntries(keys.map((key) => [key, notStored])) });
   };
-  return unstored.length > 0 ? { keys: unstored, giveUp: exclude } : { keys: unused, giveUp: drop };
+  if (unstored.length > 0) return { keys: unstored, giveUp: exclude };
+
+  // Above its quota, Chromium refuses even a commit that shrinks, and reclaims deleted data only much later. Preloads
+  // would then be lost for nothing, so they go only from a storage that still takes a write of unchanged size.
+  const [oldest] = unused;
+  if (oldest !== undefined) preloads.set(oldest, preloads.get(oldest));
+  const takesWrites = await preloads.save().then(
+    () => true,
+    () => false,
+  );
+  return { keys: takesWrites ? unused : [], giveUp: drop };
 }
 
 function sizeOfRows({ host: { store } }: PlannerOptions): number {

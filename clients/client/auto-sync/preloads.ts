@@ -1,6 +1,6 @@
 /**
  * Remembers which queries the app has preloaded, in the storage and in each tab, and reports those that had to leave
- * (V77). The records are apart from the kept queries, so that they outlast a drop by a tab of an older release.
+ * (V151). The records are apart from the kept queries, so that they outlast a drop by a tab of an older release.
  */
 import { ignore } from '../../../common/ignore.ts';
 import { Lock } from '../../connection/lock.ts';
@@ -10,6 +10,7 @@ import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 import { preloadsDropped } from './errors.ts';
 import type { KeptQueries } from './kept-queries.ts';
+import type { Standing } from './ranking.ts';
 
 export interface PreloadRecord {
   /** `pending` until the query is known to fit, then `kept`, and `dropped` once it has had to leave. */
@@ -17,15 +18,6 @@ export interface PreloadRecord {
   /** The time of the last preload, in milliseconds since 1970. */
   readonly at: number;
 }
-
-/**
- * How firmly the device keeps a query, from the highest rank to the lowest.
- * - `recent`: preloaded a short while ago, or preloaded and in use. Another preload cannot push it out.
- * - `pending`: its first preload is under way.
- * - `preloaded`: a newer preload may push it out, with notice. So an app can preload a moving range for years.
- * - `visited`: any other.
- */
-export type Standing = 'recent' | 'pending' | 'preloaded' | 'visited';
 
 export interface PreloadsOptions {
   readonly storage: DeviceStorage;

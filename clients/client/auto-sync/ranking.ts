@@ -7,7 +7,15 @@ import type { FamilyName } from '../../device/needs/needs.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { Budget } from './options.ts';
-import type { Standing } from './preloads.ts';
+
+/**
+ * How firmly the device keeps a query, from the highest rank to the lowest.
+ * - `recent`: preloaded a short while ago, or preloaded and in use. Another preload cannot push it out.
+ * - `pending`: its first preload is under way.
+ * - `preloaded`: a newer preload may push it out, with notice. So an app can preload a moving range for years.
+ * - `visited`: any other.
+ */
+export type Standing = 'recent' | 'pending' | 'preloaded' | 'visited';
 
 export interface Candidate {
   readonly key: string;

@@ -116,8 +116,8 @@ export class Judge {
     else if (hasAllRows(result)) this.#compare('wrong forecast', { screen, result }, '_pending', 'remote');
   }
 
-  /** @param readable all values that the user may read */
-  checkStorage(entries: Entries, readable: unknown, { bytes, queries }: AutoSyncBudget): void {
+  /** @param readable all values that the user may read @param mounted the number of screens that tabs show */
+  checkStorage(entries: Entries, readable: unknown, { bytes, queries }: AutoSyncBudget, mounted: number): void {
     const allowed = ownersIn(readable);
     for (const [key, value] of entries) {
       const lost = [...ownersIn([value])].filter((owner) => !allowed.has(owner));
@@ -127,7 +127,11 @@ export class Judge {
     const stored = counted.map(([, value]) => (typeof value === 'string' ? value : textOf(value))).join('').length;
     const kept = counted.filter(([key]) => key.includes(' kept ')).length;
     if (bytes && stored > bytes) this.fault('over budget', `the storage has ${stored} bytes, of ${bytes}`);
-    if (queries && kept > queries) this.fault('over budget', `the storage has ${kept} queries, of ${queries}`);
+    if (!queries) return;
+    // Visits cannot push preloads out, so only the mounted screens may come on top of a budget full of preloads (V68).
+    const preloaded = counted.filter(([key, value]) => key.includes(' preloaded ') && Object(value).state === 'kept');
+    const most = Math.max(queries, Math.min(preloaded.length, queries) + mounted);
+    if (kept > most) this.fault('over budget', `the storage has ${kept} queries, of ${most}`);
   }
 
   /** @param outcomes by the number of a write, what its user was told */

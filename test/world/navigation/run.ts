@@ -84,7 +84,12 @@ async function rest(stage: Stage): Promise<void> {
     // A screen that was mounted during an outage must be stored by now.
     if (!user.visited.has(screen)) user.visited.set(screen, 0);
   }
-  judge.checkStorage(await user.device.storage.read(''), await backend.readAll(), navigation.budget);
+  judge.checkStorage(
+    await user.device.storage.read(''),
+    await backend.readAll(),
+    navigation.budget,
+    user.mounted.length,
+  );
   await user.client.synced();
   judge.checkWrites(user.writes, await backend.receipts());
 }

@@ -1,4 +1,4 @@
-/** If `preload` resolves, its screen opens offline, until the app is told otherwise (V77, V78). */
+/** If `preload` resolves, its screen opens offline, until the app is told otherwise (V151, V152). */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';
@@ -88,7 +88,7 @@ it('stores the values of more preloads at once than a tab holds answers', async 
     expect((await client.execute(count, { y })).data).toEqual({ jobs: { totalCount: Math.min(y, 4) } });
 });
 
-it('keeps preloads through later visits, and still has room for the latest visit', async () => {
+it('V151: keeps preloads through later visits, and still has room for the latest visit', async () => {
   const { device, openTab, visit, restartOffline, expectOnDevice } = await openCalendar({ days: 20 });
   const options = { autoSync: { queries: 10 } };
   const tab = openTab(options);
@@ -100,6 +100,20 @@ it('keeps preloads through later visits, and still has room for the latest visit
   for (const at of [...range(10), 19]) await expectOnDevice(client, day, days(at));
   await expectNotSynced(client, day, days(15));
   expect(codeOf(client)).toBeUndefined();
+});
+
+it('keeps a screen beside a budget full of preloads for as long as it is mounted', async () => {
+  const { world, openTab, expectOnDevice, stored } = await openCalendar({ days: 3 });
+  const { client } = openTab({ autoSync: { queries: 2 } });
+  for (const at of range(2)) await client.preload(day, days(at));
+
+  const stop = client.watch(day, days(2), () => undefined);
+  await world.pass(1_000);
+  await expectOnDevice(client, day, days(2));
+  stop();
+  await world.pass(1_000);
+
+  expect((await stored()).match(/<\d\.0>/g)).toEqual(['<0.0>', '<1.0>']);
 });
 
 it.each([
@@ -168,7 +182,7 @@ describe('a full storage', () => {
     return { ...calendar, tab };
   }
 
-  it('gives up the oldest visits for a new screen', async () => {
+  it('V152: gives up the oldest visits for a new screen', async () => {
     const { world, tab, disk, restartOffline, expectOnDevice } = await openFull();
     tab.client.watch(day, days(9), () => undefined);
     await world.pass(20_000);
@@ -203,6 +217,18 @@ describe('a full storage', () => {
 
     expect(codeOf(tab.client)).toBe('PRELOAD_DROPPED');
     expect(await stored()).toContain('<28.3>');
+  });
+
+  it('keeps its preloads if it refuses even a commit that shrinks, as Chromium does above its quota', async () => {
+    const { world, tab, disk, restartOffline, expectOnDevice } = await openFull();
+    disk.refuses = /./;
+    tab.client.watch(day, days(9), () => undefined);
+    await world.pass(30_000);
+    disk.refuses = undefined;
+    await world.pass(30_000);
+
+    expect(codeOf(tab.client)).toBeUndefined();
+    await expectOnDevice(restartOffline(tab).client, day, days(0));
   });
 
   it('gives up visits for a mutation, offline too', async () => {
