@@ -17,11 +17,10 @@ export class Retry {
   constructor(attempt: () => unknown, options: RetryOptions) {
     this.#attempt = attempt;
     this.#options = options;
-    options.signal?.addEventListener('abort', () => this.cancel());
   }
 
   get isPending(): boolean {
-    return this.#timer !== undefined;
+    return this.#timer !== undefined && !this.#options.signal?.aborted;
   }
 
   /** Does nothing while an attempt is pending, so frequent failures cannot put the attempt off for ever. */
@@ -32,7 +31,8 @@ export class Retry {
     this.#failures += 1;
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      this.#attempt();
+      // A listener on the signal would do too, but Node warns of more than ten on one signal.
+      if (!signal?.aborted) this.#attempt();
     }, delay);
     this.#timer.unref?.();
   }

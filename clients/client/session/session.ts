@@ -2,6 +2,7 @@
 
 import type { Connection } from '../../connection/connection.ts';
 import type { RequestError } from '../../connection/request-error.ts';
+import { anySignal } from '../../connection/signals.ts';
 import { type Status, statusOf } from '../../connection/status.ts';
 import { guarded, type Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
@@ -121,7 +122,8 @@ export class Session {
     });
     this.#tabs = new TabLead({
       storage,
-      signal,
+      // Node warns of more than ten listeners on one signal.
+      signal: anySignal([signal]),
       name: device,
       log: options.log,
       changed: () => {

@@ -201,6 +201,8 @@ describe.each([
   const seeds = Array.from({ length: scaled(3) }, (_, index) => seed + index);
 
   it.each(seeds)('delivers each write as the user whom it showed, in schedule %i', async (seed) => {
+    // A request may meet a replica that is restarting.
+    allowAnswer(503, '/graphql');
     await using world = await World.open({ seed });
     const { openTab, added, device, sessions, site } = await open(world);
     const random = world.randomOf('steps');

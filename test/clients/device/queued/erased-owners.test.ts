@@ -72,6 +72,8 @@ const cases = ['before', 'during', 'after'].flatMap((moment) => ['hub', 'spoke']
 
 it.each(cases)('X51: edits that reach a $place $moment the job lose their values', async ({ moment, place }) => {
   allowLoggedError('an erasure is held up');
+  // The first erasure raises the spoke's format. An append that races with that fails once, and the link opens again.
+  allowLoggedError('the site is written in another format');
   await using world = await World.open();
   const { client, eraseAndReconnect } = await openOffline(world, moment, place);
   await write(client, 'updateNote(id: "n", set: { text: "secret 1" })');
