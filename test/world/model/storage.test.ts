@@ -1,6 +1,6 @@
 /** The judge notices each broken promise about a failing storage. */
 import { expect, it } from 'vitest';
-import { judgeCurrency, judgeStatus, outcomeOnDevice } from './storage.ts';
+import { judgeCurrency, judgeResult, judgeStatus, outcomeOnDevice } from './storage.ts';
 
 const sound = { isBroken: false, hasFailed: false };
 const failed = { isBroken: true, hasFailed: true };
@@ -31,6 +31,14 @@ it.each([
   expect([...judgeCurrency('a watch', shown && new Set(shown), new Set([0, 1]))].map(({ kind }) => kind)).toEqual(
     faults,
   );
+});
+
+it.each([
+  [true, undefined, []],
+  [false, [{ message: 'is refused' }], []],
+  [true, [{ message: 'has no answer' }], ['queued write looks failed']],
+])('judges a result, if it is %s that it is queued, with the errors %j', (isQueued, errors, faults) => {
+  expect([...judgeResult('a write', isQueued, errors)].map(({ kind }) => kind)).toEqual(faults);
 });
 
 it.each([

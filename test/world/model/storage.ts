@@ -43,6 +43,12 @@ export interface ReportedError {
   readonly extensions?: { readonly code?: unknown } | undefined;
 }
 
+/** A caller who sees errors makes the mutation again, so a queued one must have none. */
+export function* judgeResult(what: string, isQueued: boolean, errors: readonly ReportedError[] = []): Generator<Fault> {
+  for (const { message } of isQueued ? errors : [])
+    yield { kind: 'queued write looks failed', text: `${what} is queued, and has the error "${message}"` };
+}
+
 /** What a device's result tells its caller. Only an error that says so leaves open whether the write is committed. */
 export function outcomeOnDevice(errors: readonly ReportedError[] | undefined): Outcome {
   const [error] = errors ?? [];

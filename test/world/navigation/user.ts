@@ -2,7 +2,7 @@
 import type { AutoSyncBudget, Client, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
 import type { Outcome } from '../model/journal.ts';
-import { outcomeOnDevice } from '../model/storage.ts';
+import { judgeResult, outcomeOnDevice } from '../model/storage.ts';
 import type { Breakdown } from '../storage/draw.ts';
 import { Outages } from '../storage/outages.ts';
 import { World } from '../world.ts';
@@ -121,6 +121,8 @@ export class User {
     const result = await client.execute(mutation, { number });
     unanswered.delete(number);
     World.present.trace.add('user', () => `* write ${number} gets ${JSON.stringify(result)}`);
+    for (const { kind, text } of judgeResult(`write ${number}`, Boolean(result.extensions.pending), result.errors))
+      this.#judge.fault(kind, text);
     if (this.writes.get(number) === 'unknown') this.writes.set(number, outcomeOnDevice(result.errors));
     return result;
   }

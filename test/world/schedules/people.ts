@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { collectionOf, idOf, type Name, type Outcome, type Undo, type Write } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
-import { outcomeOnDevice } from '../model/storage.ts';
+import { judgeResult, outcomeOnDevice } from '../model/storage.ts';
 import { changesOf, forms, requestOf } from './mutations.ts';
 import { nodeType, overview, rowOf } from './queries.ts';
 import type { Answer, Stage } from './stage.ts';
@@ -137,7 +137,8 @@ export class People {
     const { recorder } = this.#stage;
     const [error] = errors ?? [];
     recorder.note(what, () => `gets ${JSON.stringify(error ?? data)} from the ${extensions?.source ?? 'server'}`);
-    if (extensions?.pending && error?.extensions.code !== 'OUTCOME_UNKNOWN') return 'accepted';
+    for (const { kind, text } of judgeResult(what, Boolean(extensions?.pending), errors)) recorder.fault(kind, text);
+    if (extensions?.pending) return 'accepted';
     if (!error) return data ? 'accepted' : 'unknown';
     const { code, retry } = error.extensions;
     const namesHiddenField = error.message.includes('you may not read fee');

@@ -5,7 +5,7 @@ import { type StorageFault, storageFaults } from './disk.ts';
 /** Which seeds have faults of the storage. */
 export const storageModes = ['none', 'half', 'all'] as const;
 export type StorageMode = (typeof storageModes)[number];
-export const defaultStorageMode: StorageMode = 'none';
+export const defaultStorageMode: StorageMode = 'half';
 
 /** The steps around such faults have higher numbers. */
 export const lastNumberBeforeStorage = 300;
