@@ -17,6 +17,7 @@ import {
   isAtServer,
   isLive,
   type RunCause,
+  resultOn,
   runOnDevice,
   type WatchState,
   type WatchStep,
@@ -79,5 +80,7 @@ export function finishRecovery(state: WatchState, event: EventOf<'deviceCaughtUp
 
 function resume(bypassed: WatchState, cause: RunCause): WatchStep {
   const state: WatchState = { ...bypassed, storage: 'usable' };
-  return state.device.kind === 'covers' ? step(enter(state, { kind: 'onDevice' })) : runOnDevice(state, cause);
+  // A stand-in that equalled the server's result was not shown, so the app has yet to learn who answers.
+  const isShown = state.device.kind === 'covers' && resultOn(state.screen)?.extensions.source === 'device';
+  return isShown ? step(enter(state, { kind: 'onDevice' })) : runOnDevice(state, cause);
 }

@@ -479,6 +479,15 @@ describe('a subscription', () => {
   });
 });
 
+test("after a recovery, the app gets the device's result, although it has had the same data from the server", () => {
+  const standingIn = at(reconnecting, { device: covers, screen: served, storage: 'recovering' });
+
+  const { state, effects } = transition(standingIn, events.deviceCaughtUp, online);
+  const next = transition(state, { kind: 'deviceAnswered', result: { data: { n: 2 } }, cause: 'start' }, online);
+
+  expect([...effects, ...next.effects]).toEqual([run('start'), show(ofDevice(2))]);
+});
+
 test('each state needs just its own tasks', () => {
   const tasksOf = (state: WatchState) =>
     Object.entries(needsTask)
