@@ -354,7 +354,7 @@ function detailsOf(event: MutationEvent): LogEntry['details'] {
     case 'tried':
       return { route: event.route };
     case 'stored':
-      return { until: event.wait.until };
+      return { until: event.wait.until, listsRefusal: event.wait.listsRefusal };
     case 'notStored':
       return { isFull: event.isFull };
     case 'failed':
