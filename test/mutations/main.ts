@@ -29,7 +29,7 @@ interface Suite {
   readonly title: string;
   readonly introduction: readonly string[];
   /** The tests for a mutated file, in stages. Tests of single rules come first: they fail faster, and name the rule. */
-  stages(file: string): readonly (readonly string[])[];
+  stages(file: string, rule: string): readonly (readonly string[])[];
 }
 
 const mergeTests = ['document', 'writes', 'version', 'clock', 'tree', 'rules', 'voided'];
@@ -83,13 +83,10 @@ const suites: readonly Suite[] = [
     mutations: ofWorld,
     title: 'Faults between features, put back',
     introduction: [
-      'Each mutation puts back a fault that the product has had. The judge of [the world](world.md) must notice it in a part of a random',
-      'schedule. The table names that seed.',
+      'Each mutation puts back a fault that the product has had, or breaks a promise about a failing storage. The judge of',
+      '[the world](world.md) must notice it in a part of a random schedule. The table names that seed.',
     ],
-    stages: (file) => {
-      const rule = ofWorld.find((mutation) => mutation.file === file)?.rule ?? '';
-      return [['test/world/schedules/stories.test.ts', '-t', `${rule}:`]];
-    },
+    stages: (_, rule) => [['test/world/schedules/stories.test.ts', '-t', `${rule}:`]],
   },
 ];
 
@@ -186,7 +183,7 @@ async function run({ mutations, name, title, introduction, stages }: Suite): Pro
     using copy = new Copy();
     for (let mutation = left.shift(); mutation !== undefined; mutation = left.shift()) {
       const { file, rule, what } = mutation;
-      const failed = await copy.with(mutation, () => copy.firstFailure(stages(file)));
+      const failed = await copy.with(mutation, () => copy.firstFailure(stages(file, rule)));
       failures.set(mutation, failed);
       console.log(`${failed === undefined ? 'SURVIVED' : 'noticed '} ${rule} ${what} – ${failed ?? ''}`);
     }
@@ -194,7 +191,7 @@ async function run({ mutations, name, title, introduction, stages }: Suite): Pro
 
   {
     using copy = new Copy();
-    const sound = await copy.firstFailure(stages(''));
+    const sound = await copy.firstFailure(stages('', ''));
     if (sound !== undefined) throw new Error(`without any mutation this fails: ${sound}`);
   }
   await Promise.all([work(), work()]);

@@ -1,4 +1,4 @@
-/** Faults that the product has had where features meet. Each is put back in one place. */
+/** Faults that the product has had where features meet, or could have without its storage. Each is put in one place. */
 import type { Mutation } from './mutation.ts';
 
 export const ofWorld: readonly Mutation[] = [
@@ -99,5 +99,40 @@ export const ofWorld: readonly Mutation[] = [
     file: 'server/operation/device.ts',
     find: 'effects === undefined ?',
     replacement: 'true ?',
+  },
+  {
+    rule: 'one key',
+    what: 'each retry of a mutation from memory has a new idempotency key',
+    file: 'clients/client/mutations/unqueued.ts',
+    find: "'extensions'), idempotencyKey }",
+    replacement: "'extensions'), idempotencyKey: idempotencyKey + attempts }",
+  },
+  {
+    rule: 'withdrawal',
+    what: 'a mutation that has failed during a hang is stored afterwards',
+    file: 'clients/outbox/write-store.ts',
+    find: "withdrawn.addEventListener('abort', takeBack);",
+    replacement: '',
+  },
+  {
+    rule: 'overtaking',
+    what: 'a stored edit replaces a later one that has overtaken it from memory',
+    file: 'clients/client/mutations/unqueued.ts',
+    find: '![...store.writes.values()].some(isUnsent)',
+    replacement: 'true',
+  },
+  {
+    rule: 'bypass',
+    what: 'a watch stays on the device while the storage hangs',
+    file: 'clients/client/watches/transitions.ts',
+    find: 'return bypass(state, context);',
+    replacement: 'return step(state);',
+  },
+  {
+    rule: 'recovery',
+    what: 'a watch never returns to the device after the storage has healed',
+    file: 'clients/client/watches/transitions.ts',
+    find: "state.storage === 'bypassed' ? recover(state) : step(state)",
+    replacement: 'step(state)',
   },
 ];

@@ -83,9 +83,10 @@ export class StorageDrawer {
 
   #act(device: DeviceName): void {
     const random = this.#random;
-    const state = random.chance(0.5) ? random.pick(['is cut', 'loses answers'] as const) : undefined;
+    const state = random.chance(0.5) ? random.pick(['is cut', 'is cut', 'loses answers'] as const) : undefined;
     if (random.chance(0.4)) this.#write(device, { user: 'dee', server: homes[device] });
     if (state) this.#add({ kind: 'line', of: device, state }, random.pick([0, 1_500]));
+    else if (random.chance(0.5)) this.#add({ kind: 'lost answer', device, write: this.#number + 2 }, 0);
     this.#write(device, { user: device });
     if (random.chance(0.35)) this.#add({ kind: 'tab', device, event: random.pick(tabEvents) });
     if (state) this.#add({ kind: 'line', of: device, state: 'works' });

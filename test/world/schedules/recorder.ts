@@ -10,6 +10,8 @@ export class Recorder implements Witness {
   /** Those that need no model, such as an error in a watch. */
   readonly faults: Fault[] = [];
   readonly contentsByFileId = new Map<string, string>();
+  /** By the number of a write, what happens when a server first takes it. */
+  readonly atFirstArrival = new Map<number, () => void>();
   /** Where the schedule is. */
   when = 'at the start';
   readonly #world: World;
@@ -29,6 +31,7 @@ export class Recorder implements Witness {
     const others = this.journal.writes.map((other) => other.number).filter((other) => other !== number && has(other));
     write.arrivals.push({ askedAt: write.at, at: this.#world.now, receipts: new Set(others), isRepeated });
     this.note('a server', () => `takes write ${number} after ${others}`);
+    if (write.arrivals.length === 1) this.atFirstArrival.get(number)?.();
   }
 
   delivered(number: number): void {

@@ -71,6 +71,8 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
       return stage.seat(step.device).breakStorage(step);
     case 'storage heals':
       return stage.seat(step.device).outages.heal();
+    case 'lost answer':
+      return stage.recorder.atFirstArrival.set(step.write, () => stage.seat(step.device).device.line.reset());
     case 'storage check':
       return checkStorage(stage, people, operator, step.device, step.number);
     default:

@@ -90,6 +90,8 @@ export type Browsing =
 
 export type StorageAction =
   | ({ readonly kind: 'storage fails'; readonly device: DeviceName } & Breakdown)
+  /** The device's connections are reset just when a server first takes that write. */
+  | { readonly kind: 'lost answer'; readonly device: DeviceName; readonly write: number }
   /** A check mends the device's network, and makes a write with the step's number. */
   | { readonly kind: 'storage heals' | 'storage check'; readonly device: DeviceName };
 

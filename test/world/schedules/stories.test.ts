@@ -19,6 +19,11 @@ it.each([
   ['W1: an edit spares what came after the answer that showed its row', 818, [201, 202, 203, 204, 206, 207, 208]],
   ['V140: a shared mutation whose shown effect is lost is listed', 523, [201, 209, 210, 211, 212, 213, 214]],
   ['V30: a queued update by filter goes on without a removed row', 895, [10, 11, 13]],
+  ['one key: a mutation from memory is committed once although its answer is lost', 117, [301, 302, 303, 304]],
+  ['withdrawal: a mutation that fails during a hang is never committed', 641, [301, 302, 303, 304, 310]],
+  ['overtaking: a stored edit conflicts with a later one from memory', 1922, [301, 302, 303, 304, 305, 306, 314]],
+  ['bypass: watches are current while the storage hangs', 1952, [301, 303, 305]],
+  ['recovery: the device answers again once its storage has healed', 1952, [301, 303, 305, 308, 309]],
 ])('%s, in seed %i', async (_, seed, numbers) => {
   const schedule = drawSchedule(seed);
   const steps = schedule.steps.filter(({ number }) => numbers.includes(number));

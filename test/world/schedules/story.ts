@@ -81,12 +81,18 @@ function browsingInWords(action: Browsing): string {
 }
 
 function storageInWords(action: StorageAction): string {
-  if (action.kind !== 'storage fails')
-    return action.kind === 'storage heals'
-      ? `${action.device}'s storage heals`
-      : `${action.device}'s network works, so a new write and all watches must get their answers`;
-  const { device, fault, reach, onset } = action;
-  return `${device}'s storage ${fault} for ${reach}${onset === 'now' ? '' : ', from the start of a new page'}`;
+  switch (action.kind) {
+    case 'storage fails': {
+      const { device, fault, reach, onset } = action;
+      return `${device}'s storage ${fault} for ${reach}${onset === 'now' ? '' : ', from the start of a new page'}`;
+    }
+    case 'storage heals':
+      return `${action.device}'s storage heals`;
+    case 'storage check':
+      return `${action.device}'s network works, so a new write and all watches must get their answers`;
+    case 'lost answer':
+      return `${action.device} will lose the first answer to write ${action.write}`;
+  }
 }
 
 function actionInWords(action: Action): string {
@@ -131,6 +137,7 @@ function actionInWords(action: Action): string {
     case 'storage fails':
     case 'storage heals':
     case 'storage check':
+    case 'lost answer':
       return storageInWords(action);
     default:
       return hardshipInWords(action);
