@@ -2,7 +2,7 @@
 import type { Failure, Outcome } from '../schedules/shrink.ts';
 import { storageOptionOf } from '../storage/draw.ts';
 import { World } from '../world.ts';
-import { chatApp } from './app.ts';
+import { chatApp, ids, messageOf, personOf } from './app.ts';
 import { Backend } from './backend.ts';
 import { type Edit, type Navigation, type Step, shownMark } from './draw.ts';
 import { Judge, type Version } from './judge.ts';
@@ -41,11 +41,19 @@ function expectCurrent({ user, judge }: Stage): void {
   for (const number of user.unanswered) judge.fault('no verdict', `write ${number} has no result`);
 }
 
+/** Changes most screens, so that only a live watch is current. */
+async function renameAll({ world, backend }: Stage, number: number): Promise<void> {
+  const random = world.randomOf(`check ${number}`);
+  await backend.upsert({ people: ids.people.map((id) => personOf(id, number)) });
+  await backend.upsert({ messages: ids.messages.map((id) => messageOf(id, number, random)) });
+}
+
 /** On a working network, a write gets the server's verdict and all screens are current, whatever the storage does. */
 async function checkStorage(stage: Stage, number: number): Promise<void> {
   const { world, backend, user, judge } = stage;
   user.device.goOnline();
   await world.pass(patienceMilliseconds);
+  await changeSite(stage, renameAll(stage, number));
   void user.probe(number);
   await world.pass(patienceMilliseconds);
   if (user.writes.get(number) !== 'accepted' || !(await backend.receipts()).includes(number))

@@ -11,12 +11,21 @@ import type { People } from './people.ts';
 import { receipts } from './queries.ts';
 import type { Seat } from './seat.ts';
 import type { Stage } from './stage.ts';
-import { type DeviceName, homes, servers, uniqueValue } from './steps.ts';
+import { type DeviceName, type Edit, homes, servers, uniqueValue } from './steps.ts';
 
 /** Outlasts a client's patience with a silent connection, and its next pause. */
 const patienceMilliseconds = 90_000;
 /** For a crawling network, a firewall, and a version that a restore has lost. */
 const longPatienceMilliseconds = 6 * 60_000;
+
+/** No step has a number that high. */
+const colleagueOffset = 1_000;
+
+const newTopic = (number: number): Edit => ({
+  kind: 'upsert',
+  document: `topics/t${number}`,
+  values: { title: uniqueValue('title', number) },
+});
 
 const receiptsType = z.object({ receipts: z.object({ nodes: z.array(z.object({ _id: z.coerce.number() })) }) });
 
@@ -46,7 +55,7 @@ async function* brokenPromises(stage: Stage, user: DeviceName, probe: number): A
   for (const { number } of seat.tabs.flatMap(({ unanswered }) => [...unanswered]))
     yield { kind: 'no verdict', text: `write ${number} has no result` };
   const write = stage.recorder.write(probe);
-  if (!write) yield { kind: 'outdated watch', text: `${user}'s home page has never shown` };
+  if (!write) yield { kind: 'outdated watch', text: `${user} cannot write, since the home page has not loaded` };
   else if (write.outcome !== 'accepted' || !committed.has(probe))
     yield { kind: 'no verdict', text: `write ${probe} is ${write.outcome} (${write.refusal}), on a working network` };
   yield* watchFaults(stage, seat, committed);
@@ -58,19 +67,17 @@ export async function checkStorage(stage: Stage, people: People, operator: Opera
   const seat = stage.seat(user);
   const isSlow = seat.uplink.isHampered || recorder.journal.restores.length > 0;
   const patience = isSlow ? longPatienceMilliseconds : patienceMilliseconds;
-  const edit = {
-    kind: 'upsert',
-    document: `topics/t${probe}`,
-    values: { title: uniqueValue('title', probe) },
-  } as const;
   await operator.recover(servers);
   operator.changeLine(user, 'works');
   const deadline = world.now + patience;
-  const isReady = () => seat.front.canWrite(edit) && seat.front.client.status.get().isConnected;
+  const isReady = () => seat.front.canWrite(newTopic(probe)) && seat.front.client.status.get().isConnected;
   // The client may not have noticed yet that its former connection is dead, and the servers need their site's log.
   await world.pass(15_000);
   await world.until(() => isReady() || world.now > deadline);
-  people.write({ user }, edit, probe).catch((error) => recorder.fault('failed step', `write ${probe} throws ${error}`));
+  // The device shows its own write without a server, so only a colleague's proves that a watch is live.
+  const colleague = { user: 'dee', server: homes[user] };
+  await people.write(colleague, newTopic(probe + colleagueOffset), probe + colleagueOffset);
+  people.write({ user }, newTopic(probe), probe).catch((error) => recorder.fault('failed step', String(error)));
   for (let pause = 1_000; ; pause = Math.min(2 * pause, 15_000)) {
     await world.pass(pause);
     const { value: fault } = await brokenPromises(stage, user, probe).next();
