@@ -173,6 +173,7 @@ export class Journal {
   readonly versions: Versions[] = [];
   readonly holdings: Holding[] = [];
   readonly restores: Restore[] = [];
+  readonly outagesByDevice = new Map<string, readonly Outage[]>();
   readonly losses: Loss[] = [];
   readonly shelves: Shelves[] = [];
   /** At each, the user gains or loses the role `billing`. */

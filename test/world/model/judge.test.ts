@@ -108,6 +108,25 @@ describe("a device's write", () => {
   });
 });
 
+it.each([
+  [[], ['stray value']],
+  [[{ from: 90_000, until: 170_000 }], []],
+])("judges a value that stays beneath a device's two edits, after the outages %j", (outages, faults) => {
+  const queuedAfter = (...receipts: number[]) => {
+    const sight: Sight = { views: [{ screen: screen(receipts, {}), isLatest: true }], contactAt: 0 };
+    return { device: 'ann', queued: { before: sight, after: sight, lineResetTimes: undefined } };
+  };
+  const heldBack = { ...older, ...queuedAfter(0), arrivals: [{ at: 180_001, receipts: new Set([0, 2]) }] };
+  const journal = new Journal();
+  journal.writes.push(first, heldBack, newer, { ...write(3, [0, 1, 2], title('last')), ...queuedAfter(0, 1, 2) });
+  journal.outagesByDevice.set('ann', outages);
+  for (const { number } of journal.writes) journal.delivered.add(number);
+
+  const found = judge(journal, screen([0, 1, 2, 3], { title: ['last', 'newer'] }));
+
+  expect([...found].map(({ kind }) => kind)).toEqual(faults);
+});
+
 describe('a queued edit of a title that a colleague has changed at 60 s', () => {
   const page = (receipts: readonly number[], text: string, isLatest = true): View => ({
     screen: screen(receipts, { title: [text] }),

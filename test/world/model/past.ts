@@ -96,10 +96,28 @@ export class Past {
   #saw(write: Write, other: Write): Truth {
     if (write === other) return no;
     if (!write.queued) return this.met(write, other);
-    const seen = this.#sawOnDevice(write, write.queued, other);
+    const shown = this.#sawOnDevice(write, write.queued, other);
+    const seen = shown === yes && this.#mayBeCovered(write, other) ? maybe : shown;
     if (!write.mayBeFromMemory) return seen;
     // A mutation from memory may be an ordinary write. It may also overtake a stored one, and is then concurrent with it.
     return whichever(seen, this.met(write, other));
+  }
+
+  /**
+   * An outage of the storage can hold a queued edit back while newer values arrive. The device shows that edit on top of
+   * them, so a further edit of the field does not replace them (W9).
+   */
+  #mayBeCovered(write: Write, other: Write): boolean {
+    const outages = this.journal.outagesByDevice.get(write.device ?? '')?.filter(({ from }) => from <= write.at) ?? [];
+    const isHeldBack = ({ at, arrivals }: Write) =>
+      outages.some(({ until }) => at <= until && (write.at <= until || arrivals.every((one) => one.at > write.at)));
+    const covers = ({ write: own }: Act) =>
+      own !== other &&
+      own.device === write.device &&
+      own.at < write.at &&
+      isHeldBack(own) &&
+      this.saw(own, other) !== yes;
+    return write.changes.some(({ document, field }) => this.factsOf(document, field).some(covers));
   }
 
   #sawOnDevice(write: Write, { before, after }: Queued, other: Write): Truth {

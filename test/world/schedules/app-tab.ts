@@ -90,6 +90,7 @@ export class AppTab {
   readonly #outages: Outages;
   /** What the device had queued when this tab opened. The tab cannot know it while the storage fails. */
   readonly #inherited: readonly number[];
+  readonly #queued: number[] = [];
   readonly #known = new Set<number>();
   #shelves: { readonly count: number; stop(): void } | undefined;
   #page: { readonly name: string; readonly asksFor: Screen['asksFor']; stop(): void } | undefined;
@@ -187,6 +188,7 @@ export class AppTab {
   /** A mutation shows by the time that it resolves. */
   expectShown(number: number): void {
     this.#known.add(number);
+    this.#queued.push(number);
     const result = this.watches.get('overview')?.result;
     if (result && !this.#views.get('overview')?.screen.receipts.has(number)) this.#report('overview', result);
   }
@@ -229,9 +231,13 @@ export class AppTab {
     for (const number of screen.receipts) this.#known.add(number);
   }
 
-  /** The writes that the device must show. During an outage, it need not show those that it could not store. */
+  /**
+   * The writes that the device must show. During an outage, it need not show those that it could not store. Once the
+   * storage has healed, the stored rows replace those in memory, and are older until the device has caught up.
+   */
   #dueWrites(): Receipts {
     if (!this.#outages.isOn) return new Set([...this.#inherited, ...this.#known]);
+    if (!this.#outages.isBroken) return new Set(this.#queued);
     return new Set([...this.#known].filter((number) => !this.#recorder.write(number)?.mayBeFromMemory));
   }
 

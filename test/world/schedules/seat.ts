@@ -56,6 +56,7 @@ export class Seat {
     this.device = device;
     this.#recorder = recorder;
     this.outages = new Outages(world, device, ({ kind, text }) => recorder.fault(kind, text));
+    recorder.journal.outagesByDevice.set(device.name, this.outages.all);
     this.front = this.#open();
   }
 
