@@ -65,6 +65,7 @@ export class Derivation implements DerivedScopes {
     this.#parts = { host, kept, preloads, surveys, budget, mostRows, changed, bytesOf: (key) => autoSync.bytesOf(key) };
     this.#planner = new Planner(this.#parts);
     autoSync.derived = this;
+    host.store.error.subscribe(changed);
     signal.addEventListener('abort', () => clearTimeout(this.#timer));
   }
 

@@ -19,7 +19,7 @@ const sharePerStep = 0.25;
  * 2. Queries in use whose rows the storage has refused. Their rows would be part of each further commit.
  * 3. Preloaded queries that no tab is using.
  * A call stops before the next kind, so its caller tries its commit again before anything more valuable goes.
- * The sync does not load any of these queries again unless the app uses it anew, so repeated calls come to an end.
+ * The sync loads such a query again at most once, unless the app uses it anew, so repeated calls come to an end.
  * @returns whether a query was given up
  */
 export async function freeSpace(parts: PlannerOptions, planner: Planner): Promise<boolean> {
@@ -35,6 +35,7 @@ export async function freeSpace(parts: PlannerOptions, planner: Planner): Promis
     await host.store.reshape(() => dropUnneededRows(parts, planner));
     if ((await areRowsStored(host)) && sizeOfRows(parts) < formerSize) break;
   }
+  if (host.store.error.get()) planner.retryWithRoom();
   return hasAny;
 }
 

@@ -8,7 +8,7 @@ import type { ShownState } from '../rows/shown-state.ts';
 
 export interface DeviceRows {
   readonly shown: ShownState;
-  readonly store: Pick<DeviceStore, 'copy' | 'inTurn' | 'reshape' | 'settled'>;
+  readonly store: Pick<DeviceStore, 'copy' | 'error' | 'inTurn' | 'reshape' | 'settled'>;
 }
 
 export interface SyncHost extends DeviceRows {

@@ -18,7 +18,7 @@ import {
   withUses,
 } from './arrangement.ts';
 import { type Admission, Admissions, exceedsBudget } from './budget.ts';
-import { crowdedOut, type Errors, exceedsAlone, tooManyRows } from './errors.ts';
+import { crowdedOut, type Errors, exceedsAlone, notStored, tooManyRows } from './errors.ts';
 import { scopesOfOutbox } from './eviction.ts';
 import type { SyncHost } from './host.ts';
 import { type KeptQueries, storedBytesOf } from './kept-queries.ts';
@@ -90,6 +90,8 @@ export class Planner {
   readonly #widened = new Map<string, Needs>();
   /** The keys of the queries whose whole ranges have not fitted, so that they keep their windows. */
   readonly #tooWide = new Set<string>();
+  /** By key, the queries that a full storage has excluded in vain. @see retryWithRoom */
+  readonly #retries = new Map<string, 'due' | 'made'>();
 
   constructor(options: PlannerOptions) {
     this.#options = options;
@@ -142,6 +144,15 @@ export class Planner {
     this.#excluded.set(key, { errors, rivals, wasVisit: preloads.standingOf(key) === 'visited' });
     kept.setSynced(key, false);
     preloads.noteDropped([key]);
+  }
+
+  /**
+   * The storage has stayed full without the excluded queries, so something else may have filled it. They are synced
+   * again when it has room, but only once, because a browser that frees deleted data late looks the same.
+   */
+  retryWithRoom(): void {
+    for (const [key, { errors }] of this.#excluded)
+      if (errors === notStored && !this.#retries.has(key)) this.#retries.set(key, 'due');
   }
 
   isExcluded(key: string): boolean {
@@ -219,7 +230,14 @@ export class Planner {
   }
 
   #readmit(): void {
-    const { kept, preloads } = this.#options;
+    const { host, kept, preloads } = this.#options;
+    for (const [key, retry] of this.#retries) {
+      if (!kept.all.has(key)) this.#retries.delete(key);
+      else if (retry === 'due' && host.store.error.get() === undefined) {
+        this.#retries.set(key, 'made');
+        this.#excluded.delete(key);
+      }
+    }
     for (const [key, { rivals, wasVisit }] of this.#excluded) {
       const isPromoted = wasVisit && preloads.standingOf(key) === 'pending';
       if (isPromoted || !rivals.every((rival) => kept.isInUse(rival))) this.#excluded.delete(key);

@@ -159,6 +159,22 @@ it('stays unavailable while a full storage takes only commits that do not grow',
   expect([...(await device.storage.read('')).keys()]).toEqual(keys);
 });
 
+it('syncs a screen that was mounted while the storage was full, once there is room', async () => {
+  await using world = await World.open();
+  const { device } = await open(world);
+  const { client } = device.openTab({ accessToken: undefined, autoSync: true });
+  const sources: string[] = [];
+  await world.settled();
+  device.disk.fail('is full');
+  client.watch(listNotes, {}, ({ extensions }) => sources.push(extensions.source));
+  await world.pass(60_000);
+
+  device.disk.heal();
+  await world.pass(60_000);
+
+  expect([sources[0], sources.at(-1)]).toEqual(['server', 'device']);
+});
+
 it.each(['is full', 'is blocked'] as const)('keeps a scope that the app adds while the storage %s', async (fault) => {
   await using world = await World.open();
   const { openTab, device } = await open(world);
