@@ -42,10 +42,11 @@ function expectCurrent({ user, judge }: Stage): void {
 }
 
 /** Changes most screens, so that only a live watch is current. */
-async function renameAll({ world, backend }: Stage, number: number): Promise<void> {
+async function renameAll(stage: Stage, number: number): Promise<void> {
+  const { world, backend } = stage;
   const random = world.randomOf(`check ${number}`);
-  await backend.upsert({ people: ids.people.map((id) => personOf(id, number)) });
-  await backend.upsert({ messages: ids.messages.map((id) => messageOf(id, number, random)) });
+  await changeSite(stage, backend.upsert({ people: ids.people.map((id) => personOf(id, number)) }));
+  await changeSite(stage, backend.upsert({ messages: ids.messages.map((id) => messageOf(id, number, random)) }));
 }
 
 /** On a working network, a write gets the server's verdict and all screens are current, whatever the storage does. */
@@ -53,7 +54,7 @@ async function checkStorage(stage: Stage, number: number): Promise<void> {
   const { world, backend, user, judge } = stage;
   user.device.goOnline();
   await world.pass(patienceMilliseconds);
-  await changeSite(stage, renameAll(stage, number));
+  await renameAll(stage, number);
   void user.probe(number);
   await world.pass(patienceMilliseconds);
   if (user.writes.get(number) !== 'accepted' || !(await backend.receipts()).includes(number))
