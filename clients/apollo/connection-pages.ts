@@ -83,24 +83,37 @@ interface Paging {
 }
 
 /**
- * Whether the app has told the cache what to do with a page, by giving all pages one key. `relayStylePagination` does
- * so too, but it joins only `edges`, and would replace the `nodes`.
+ * An app tells the cache what to do with a page by giving all pages one key. `relayStylePagination` does so too, but it
+ * joins only `edges`, and would replace the `nodes`.
  */
-function isLeftToCache({ cache, list, page, data }: Paging, field: FieldNode, path: Path, names: Names): boolean {
-  if (cache === undefined) return false;
+function policyOf(
+  { cache, list, page, data }: Paging,
+  field: FieldNode,
+  path: Path,
+  names: Names,
+): 'none' | 'replacesNodes' | 'decides' {
+  if (cache === undefined) return 'none';
   const { policies } = cache;
-  if (policies === undefined) return true;
+  if (policies === undefined) return 'decides';
   const parentType = valueAt(data, [...path.slice(0, -1), '__typename']);
   const typename = String(parentType ?? policies.rootTypenamesById.ROOT_QUERY);
   const fieldName = field.name.value;
   const keyFor = ({ variables }: Selection) => policies.getStoreFieldName({ typename, fieldName, field, variables });
-  if (keyFor(list) !== keyFor(page)) return false;
+  if (keyFor(list) !== keyFor(page)) return 'none';
   const hasNodes = Object.keys(Object(valueAt(data, path))).some((key) => names.get(key) === 'nodes');
-  return !(hasNodes && isRelayStyle(policies.getMergeFunction(typename, fieldName, undefined)));
+  const replacesNodes = hasNodes && isRelayStyle(policies.getMergeFunction(typename, fieldName, undefined));
+  return replacesNodes ? 'replacesNodes' : 'decides';
 }
 
-/** The `updateQuery` for a call of `fetchMore` that has none. Undefined if the page continues no connection. */
-export function joinerOf(paging: Paging): ApolloRequest['merge'] {
+export interface Joiner {
+  /** The `updateQuery` for a call of `fetchMore` that has none. */
+  readonly merge: NonNullable<ApolloRequest['merge']>;
+  /** The paths of the page's lists that no policy asks to join. */
+  readonly unasked: readonly Path[];
+}
+
+/** @returns undefined if the page continues no connection */
+export function joinerOf(paging: Paging): Joiner | undefined {
   const fields = fieldsOf(paging.page.query);
   const names = new Map(fields.map((field) => [keyOf(field), field.name.value]));
   const isConnection = (value: unknown) =>
@@ -110,13 +123,13 @@ export function joinerOf(paging: Paging): ApolloRequest['merge'] {
     if (direction === undefined) return [];
     return partsOf(paging.data)
       .filter(({ path, value }) => path.at(-1) === keyOf(field) && isConnection(value))
-      .filter(({ path }) => !isLeftToCache(paging, field, path, names))
-      .map(({ path }) => ({ path, direction }));
+      .map(({ path }) => ({ path, direction, policy: policyOf(paging, field, path, names) }))
+      .filter(({ policy }) => policy !== 'decides');
   });
   if (connections.length === 0) return undefined;
   // Two fragments may select the same connection, which must get the page only once.
   const distinct = new Map(connections.map((connection) => [JSON.stringify(connection.path), connection]));
-  return (previous, { fetchMoreResult }) => {
+  const merge: Joiner['merge'] = (previous, { fetchMoreResult }) => {
     let data = previous;
     for (const { path, direction } of distinct.values()) {
       const list = valueAt(previous, path);
@@ -125,4 +138,30 @@ export function joinerOf(paging: Paging): ApolloRequest['merge'] {
     }
     return data;
   };
+  const listKeys = [...names.keys()].filter((key) => /^(nodes|edges)$/.test(names.get(key) ?? ''));
+  const unasked = connections.filter(({ policy }) => policy === 'none');
+  return { merge, unasked: unasked.flatMap(({ path }) => listKeys.map((key) => [...path, key])) };
+}
+
+/**
+ * Under Apollo alone, an app without a policy may take the rows from the result of `fetchMore`, and show them after
+ * those of its query. If the adapter joined them too, that app would show each row twice.
+ * @returns a copy of the page that calls `taken` when the app reads the first row of one of these lists
+ */
+export function reportingReads<Data>(page: Data, lists: readonly Path[], taken: () => void): Data {
+  let data = page;
+  for (const path of lists) {
+    const rows = valueAt(page, path);
+    if (!Array.isArray(rows) || rows.length === 0) continue;
+    let [first] = rows;
+    const get = () => {
+      taken();
+      return first;
+    };
+    const set = (row: unknown) => {
+      first = row;
+    };
+    data = withValueAt(data, path, Object.defineProperty([...rows], 0, { get, set }));
+  }
+  return data;
 }

@@ -3,8 +3,9 @@
  * calls that method. A subclass could do the same, but the class is the app's choice.
  */
 import type { ApolloClient, Cache, ObservableQuery, OperationVariables } from '@apollo/client';
+import { handled } from '../../common/handled.ts';
 import type { Adapter } from './adapter.ts';
-import { joinerOf } from './connection-pages.ts';
+import { type Joiner, joinerOf, reportingReads } from './connection-pages.ts';
 import { Observable } from './library.ts';
 import { type ApolloRequest, probe, withHints } from './requests.ts';
 
@@ -83,21 +84,33 @@ function hookWatchQuery(apollo: ApolloClient, adapter: Adapter): void {
  */
 function hookFetchMore(apollo: ApolloClient, { queries, mounted, cache }: Adapter, observable: ObservableQuery): void {
   const fetchMore = observable.fetchMore.bind(observable);
+  const firstPage = () => mounted.queryOf(observable)?.shown[0]?.result.data;
+  let isCollectedByApp = false;
+  /** @see reportingReads */
+  function leavePagesToApp(): void {
+    if (isCollectedByApp) return;
+    isCollectedByApp = true;
+    // The app may be rendering, and React allows no update then.
+    queueMicrotask(() => observable.updateQuery(() => firstPage()));
+  }
   /** Undefined also for a query of another API, which no probe reaches. */
-  function defaultMerge(page: Parameters<typeof probe>[1]): ApolloRequest['merge'] {
-    let merge: ApolloRequest['merge'];
+  function joinerFor(page: Parameters<typeof probe>[1]): Joiner | undefined {
+    let joiner: Joiner | undefined;
     void probe(apollo, page, (request) => {
-      const data = mounted.queryOf(observable)?.shown[0]?.result.data ?? cache.stored(observable).result;
+      const data = firstPage() ?? cache.stored(observable).result;
       const isCached = observable.options.fetchPolicy !== 'no-cache';
-      merge = joinerOf({ cache: isCached ? apollo.cache : undefined, list: observable, page: request, data });
+      joiner = joinerOf({ cache: isCached ? apollo.cache : undefined, list: observable, page: request, data });
     });
-    return merge;
+    return joiner;
   }
   function hooked(options: ObservableQuery.FetchMoreOptions<unknown, OperationVariables>) {
     const { query = observable.options.query, context = observable.options.context } = options;
     const variables = { ...(options.query ? {} : observable.variables), ...options.variables };
     mounted.update();
-    const merge = options.updateQuery ?? defaultMerge({ query, variables, context });
+    const joiner = options.updateQuery || isCollectedByApp ? undefined : joinerFor({ query, variables, context });
+    const join: ApolloRequest['merge'] = (previous, page) =>
+      isCollectedByApp ? previous : joiner?.merge(previous, page);
+    const merge = options.updateQuery ?? (joiner && join);
     const { userChanges } = queries;
     // V25. The list that the page continues has gone with its user.
     const updateQuery: typeof merge = (previous, page) =>
@@ -112,7 +125,10 @@ function hookFetchMore(apollo: ApolloClient, { queries, mounted, cache }: Adapte
         () => end?.(false),
       );
     });
-    return fetched;
+    if (joiner === undefined) return fetched;
+    return handled(
+      fetched.then((result) => ({ ...result, data: reportingReads(result.data, joiner.unasked, leavePagesToApp) })),
+    );
   }
   Object.assign(observable, { fetchMore: hooked });
 }

@@ -5,6 +5,7 @@
  */
 import type { GraphQLFormattedError } from 'graphql';
 import type { Result } from '../client/api/types.ts';
+import { isDevelopment } from '../connection/development.ts';
 import { idOf, isContainer, partsOf, valueAt, withValueAt } from './data.ts';
 import { isHole, isNonNullHole, lacksNonNull, type PageResult } from './results.ts';
 
@@ -65,6 +66,18 @@ function without(value: unknown, rows: ReadonlySet<unknown>): unknown {
   return Array.isArray(value) ? kept.map(([, member]) => member) : Object.fromEntries(kept);
 }
 
+/** The response keys that have had their warning. The app's documents bound their number. */
+const warnedKeys = new Set<unknown>();
+
+/** Without a warning, the developer would take the missing row for a lost write. */
+function warnOfHiddenRow(path: ErrorPath): void {
+  const key = path.at(-1);
+  if (warnedKeys.has(key) || !isDevelopment()) return;
+  warnedKeys.add(key);
+  const remedy = 'Make the field nullable, share its resolver, or give the mutation an optimistic response';
+  console.warn(`Tideline: a new row shows only once the server has given its non-null field ${key}. ${remedy}.`);
+}
+
 /**
  * Leaves out each new row that lacks a non-null value, such as a row that the user has created offline. So a list that
  * is on the screen stays there and stays live, and gets the row once the server has answered.
@@ -79,7 +92,9 @@ export function withoutIncompleteRows({ seen, ...result }: PageResult): Result {
       typeof step === 'number' ? [valueAt(result.data, path.slice(0, at + 1))] : [],
     );
     const row = rows.find(isNew);
-    if (row) incomplete.add(row);
+    if (!row) continue;
+    incomplete.add(row);
+    warnOfHiddenRow(path);
   }
   if (incomplete.size === 0) return result;
   const partial = { ...result, extensions: { ...result.extensions, partial: true } } as const;

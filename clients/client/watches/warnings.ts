@@ -1,5 +1,7 @@
 /** In development, warns once of each query that would fail offline, and of each collection that syncs as empty. */
+
 import type { GraphQLFormattedError } from 'graphql';
+import { isDevelopment } from '../../connection/development.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { ReadSession } from './device.ts';
 import type * as diagnostics from './diagnostics.ts';
@@ -13,17 +15,6 @@ interface DiagnosticsLoader {
 
 /** An app that puts values into the text of its queries has any number of queries, so their set needs a limit. */
 const mostWarnings = 100;
-
-declare const process: { readonly env: { readonly NODE_ENV?: string } };
-
-/** Bundlers replace the expression. A page without a bundler has no `process`. */
-function isDevelopment(): boolean {
-  try {
-    return process.env.NODE_ENV !== 'production';
-  } catch {
-    return false;
-  }
-}
 
 const subjectOf = ({ body }: ClientRequest): string => `${body.operationName} ${body.query}`;
 

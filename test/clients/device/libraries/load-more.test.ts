@@ -148,6 +148,36 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(app.frames).toEqual(['10 9 8 7', '10 9 8 7 6 5 4 3', '11 10 9 8 7 6 5 4 3']);
   });
 
+  it('leaves the pages to an app that collects their rows itself, as under Apollo alone', async () => {
+    const app = await mount(rootQuery(selections.nodes));
+
+    const second = await app.observable.fetchMore({ variables: app.variables() });
+    const collected = [textOf(second.data)];
+    await settled();
+    expect(app.frames.at(-1)).toBe('10 9 8 7');
+    const framesBefore = app.frames.length;
+    const third = await app.observable.fetchMore({ variables: { cursor: infoOf(second.data).endCursor } });
+    collected.push(textOf(third.data));
+    await app.addElsewhere(11);
+
+    expect(collected).toEqual(['6 5 4 3', '2 1']);
+    expect(app.frames.slice(framesBefore)).toEqual(['11 10 9 8']);
+  });
+
+  it('adds a page whose size and pageInfo the app reads, and with a policy also one whose rows it reads', async () => {
+    const plain = await mount(rootQuery(selections.nodes));
+    const withPolicy = await mount(rootQuery(selections.nodes), { policyOf: policies.relayStylePagination });
+
+    const { data } = await plain.observable.fetchMore({ variables: plain.variables() });
+    expect(valueAt(data, ['messages', 'nodes', 'length'])).toBe(4);
+    expect(valueAt(data, ['messages', 'pageInfo', 'hasNextPage'])).toBe(true);
+    const page = await withPolicy.observable.fetchMore({ variables: withPolicy.variables() });
+    expect(textOf(page.data)).toBe('6 5 4 3');
+    await settled();
+
+    for (const { frames } of [plain, withPolicy]) expect(frames).toEqual(['10 9 8 7', '10 9 8 7 6 5 4 3']);
+  });
+
   it("leaves the pages to the app's own updateQuery", async () => {
     const app = await mount(rootQuery(selections.nodes));
 
