@@ -223,11 +223,17 @@ export class QueryExecution extends Execution {
     return this.#reader.confirmed(document.collection, document.id)?.fields[key] !== target.id;
   }
 
+  #isInNewRow(): boolean {
+    const { owner } = this.#address();
+    if (owner === undefined) return false;
+    const isWritten = this.#reader.slot(owner.collection, owner.id) instanceof WrittenRow;
+    return isWritten && this.#reader.confirmed(owner.collection, owner.id) === undefined;
+  }
+
   #partialValue(field: PlannedField, parent: unknown): unknown {
     const reader = this.#reader;
     try {
-      const isInList = this.path.some((key) => typeof key === 'number');
-      const leniency = { partial: this.#query.request.partial, isInList };
+      const leniency = { partial: this.#query.request.partial, isInNewRow: this.#isInNewRow() };
       const value = reader.leniently(leniency, () => field.resolve(parent, field.args, reader.context, field.info));
       return value == null && field.shape.isRequired
         ? undefined

@@ -18,8 +18,8 @@ function negatesList(filter: Filter, isNegated = false): boolean {
 }
 
 interface Leniency extends Pick<LocalRequest, 'partial'> {
-  /** Whether the field belongs to an item of a list. */
-  readonly isInList: boolean;
+  /** Whether the field belongs to a document that an unsent mutation has created. */
+  readonly isInNewRow: boolean;
 }
 
 export class QueryReader extends LocalReader {
@@ -94,11 +94,11 @@ export class QueryReader extends LocalReader {
 
   /**
    * An empty list would tell the user that nothing exists, although the device may never have stored the list. So
-   * unless the app has asked for partial results, it shows only if the device has the list around it, or the rows
-   * behind its filter.
+   * unless the app has asked for partial results, it shows only within a new document, or if the device has the
+   * rows behind its filter.
    */
   #mayShowEmpty(): boolean {
-    return this.#leniency?.partial === true || this.#leniency?.isInList === true || this.#hasFollowed;
+    return this.#leniency?.partial === true || this.#leniency?.isInNewRow === true || this.#hasFollowed;
   }
 
   /** The page among the user's unsent writes and the rows of overlapping ranges; undefined if these tell nothing. */

@@ -271,4 +271,23 @@ describe('a list that was never stored', () => {
     const hole = { data: { team: { jobs: null } }, errors: [{ extensions: { code: 'NOT_SYNCED' } }] };
     expect(await client.execute(ofTeam)).toMatchObject(hole);
   });
+
+  it('gives NOT_SYNCED within an item of a stored list too, but is empty within a new document', async () => {
+    const { openTab, restartOffline } = await openCalendar({ days: 2 });
+    const ofTeams = '{ teams(where: { _id: { in: ["t0", "x"] } }) { nodes { jobs { nodes { title } } } } }';
+    const onlyTeams = { sync: [{ collection: 'teams' }] };
+    const first = openTab();
+    await first.client.preload(ofTeams);
+    first.kill();
+    const second = openTab({ autoSync: false, ...onlyTeams });
+    await second.client.synced();
+    const { client } = restartOffline(second, onlyTeams);
+
+    await client.execute('mutation { upsertTeam(team: { _id: "x" }) { __typename } }');
+
+    expect(await client.execute(ofTeams)).toMatchObject({
+      data: { teams: { nodes: [{ jobs: null }, { jobs: { nodes: [] } }] } },
+      errors: [{ path: ['teams', 'nodes', 0, 'jobs'], extensions: { code: 'NOT_SYNCED' } }],
+    });
+  });
 });

@@ -61,8 +61,8 @@ async function open(library: Library, texts = ['b'], search = '') {
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(String(error.stack)));
   page.on('console', (message) => {
-    // The app has queries outside its scopes on purpose.
-    const isExpected = /net::|WebSocket|would fail offline/.test(message.text());
+    // The app has queries outside its scopes on purpose, and a visitor may read no notes.
+    const isExpected = /net::|WebSocket|would fail offline|no read rule of notes/.test(message.text());
     if (/error|warning/.test(message.type()) && !isExpected) faults.push(message.text());
   });
   await page.addInitScript((token) => localStorage.setItem('token', token), member.token);
