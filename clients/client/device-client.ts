@@ -8,6 +8,7 @@ import { statusOf } from '../connection/status.ts';
 import { guarded, type Store, WritableStore } from '../connection/store.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { ServerAnswer } from '../device/values/server-answer.ts';
+import type { UserFiles } from '../files/user-files.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { Inspection } from './api/inspection.ts';
@@ -45,9 +46,9 @@ export class DeviceClient {
   readonly connection: Connection;
   readonly status: Store<ClientStatus>;
   readonly conflicts = new WritableStore(conflictsIn(undefined));
-  readonly files = new ClientFiles(
-    async () => await this.#filesOf(await this.#user.get()),
-    (read) => this.#user.read((client) => this.#filesOf(client).then(read)),
+  readonly files: ClientFiles = new ClientFiles(
+    async (work) => await this.#withFiles(await this.#user.get(), work),
+    (read) => this.#user.read((client) => this.#withFiles(client, read)),
   );
   readonly #parts: ClientParts;
   readonly #gate: StorageGate;
@@ -294,9 +295,9 @@ export class DeviceClient {
     client?.device?.later.present?.handBack?.takeFailed();
   }
 
-  async #filesOf(client: UserClient) {
-    const { later } = client.device ?? (await this.#parts.monitor.requireAnswer(deviceOf(client)));
-    return (await later.get()).files.userFiles;
+  #withFiles<Value>(client: UserClient, work: (files: UserFiles) => Promise<Value>): Promise<Value> {
+    const run = async ({ later }: Device) => await work((await later.get()).files.userFiles);
+    return this.#parts.monitor.requireAnswer(client.device ? run(client.device) : deviceOf(client).then(run));
   }
 
   /** Brings the status, the conflicts, the files and the watches in line with the present user. */

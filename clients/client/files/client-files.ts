@@ -14,15 +14,15 @@ const idleStatus: FilesStatus = { uploads: [], downloads: [], error: undefined }
 
 const unknown: FileInfo = { state: 'NONE', progress: undefined, error: undefined };
 
-/** Runs a read for the user who is signed in when it ends. */
-type ReadAsPresent = (read: (files: UserFiles) => Promise<FileContent>) => Promise<FileContent>;
+/** Runs work on the files of the user who is signed in. It rejects if no user is known, or the storage keeps hanging. */
+type WithFiles = <Result>(work: (files: UserFiles) => Promise<Result>) => Promise<Result>;
 
 export class ClientFiles implements Files {
   readonly status: Store<FilesStatus>;
   /** The app pauses transfers because of the network, so the choice outlasts a change of the user. */
   readonly pauseChoice = new WritableStore<PauseChoice>({ isPaused: false, at: 0 });
-  readonly #present: () => Promise<UserFiles>;
-  readonly #readAsPresent: ReadAsPresent;
+  readonly #asCaller: WithFiles;
+  readonly #readAsPresent: WithFiles;
   /** Subscribers get only this count of changes, so the status is built only if somebody reads it. */
   readonly #changes = new WritableStore(0);
   /** By file id, the function that refreshes each watch. */
@@ -32,10 +32,10 @@ export class ClientFiles implements Files {
   #notifying: Promise<void> | undefined;
   #unsubscribe: () => void = ignore;
 
-  /** @param present rejects if no user is known */
-  constructor(present: () => Promise<UserFiles>, readAsPresent: ReadAsPresent) {
+  /** @param readAsPresent runs the work again if the user has changed meanwhile */
+  constructor(asCaller: WithFiles, readAsPresent: WithFiles) {
     this.#readAsPresent = readAsPresent;
-    this.#present = present;
+    this.#asCaller = asCaller;
     const get = () => {
       this.#status ??= this.#newStatus();
       return this.#status;
@@ -59,7 +59,7 @@ export class ClientFiles implements Files {
   }
 
   readonly add = async (content: Blob | Uint8Array, options: AddOptions = {}) =>
-    await (await this.#present()).add(content, options);
+    await this.#asCaller((files) => files.add(content, options));
 
   readonly get = async (id: string, options?: GetOptions): Promise<Blob> => {
     const { type, chunks } = await this.#read(id, options);
@@ -75,10 +75,10 @@ export class ClientFiles implements Files {
 
   readonly resume = (): void => this.#choose(false);
 
-  readonly state = async (id: string): Promise<FileState> => await (await this.#present()).state(id);
+  readonly state = async (id: string): Promise<FileState> => await this.#asCaller((files) => files.state(id));
 
   readonly evict = async (id: string, { force = false } = {}): Promise<void> =>
-    await (await this.#present()).evict(id, force);
+    await this.#asCaller((files) => files.evict(id, force));
 
   readonly watch = (id: string, listener: (info: FileInfo) => void): (() => void) => {
     const watches = this.#watches.get(id) ?? new Set();
@@ -100,7 +100,7 @@ export class ClientFiles implements Files {
       if (!isReading) state = 'idle';
     };
     this.#watches.set(id, watches.add(refresh));
-    void this.#present().then(refresh, refresh);
+    void this.#asCaller(async () => undefined).then(refresh, refresh);
     return () => {
       if (watches.delete(refresh) && watches.size === 0) this.#watches.delete(id);
     };

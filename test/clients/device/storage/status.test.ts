@@ -123,6 +123,18 @@ describe.each(storageFaults)('a storage that %s', (fault) => {
     expect(claims()).toBe(claimsBefore);
   });
 
+  it('refuses a new file', async () => {
+    await using world = await World.open();
+    const { openTab, device } = await open(world);
+    const { client } = openTab();
+    await client.synced();
+    device.disk.fail(fault);
+
+    const added = world.within(25_000, client.files.add(new Uint8Array([1])));
+
+    await expect(added).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
+  });
+
   it('lets the client change its user, and close', async () => {
     await using world = await World.open();
     const { openTab, device, sessions } = await open(world);
