@@ -1,4 +1,5 @@
 /** Keeps on the device what the app's queries read. docs/internals/auto-sync.md */
+
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
 import type { RequestError } from '../../connection/request-error.ts';
 import { anySignal } from '../../connection/signals.ts';
@@ -6,6 +7,7 @@ import { guarded } from '../../connection/store.ts';
 import type { IdRead } from '../../device/reads.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import type { ClientRequest } from '../api/requests.ts';
+import { isSameOperation } from '../api/syntax.ts';
 import type { ScopeName } from '../rows/scopes.ts';
 import { KeptQueries, type KeptQuery, keyOfQuery } from './kept-queries.ts';
 import type { Budget } from './options.ts';
@@ -91,9 +93,7 @@ export class AutoSync {
     const wasStored = this.queries.get(keyOfQuery(request))?.wasSynced === true;
     if (wasStored && this.verdictOn(request) === 'loading') return 'lists';
     // A query that filters by the present time has other variables at each start.
-    const { query, operationName } = request.body;
-    const isVariant = ({ body, wasSynced }: KeptQuery) =>
-      wasSynced && body.query === query && body.operationName === operationName;
+    const isVariant = (kept: KeptQuery) => kept.wasSynced && isSameOperation(kept.request, request);
     return [...this.queries.values()].some(isVariant) && 'ranges';
   }
 

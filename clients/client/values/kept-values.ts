@@ -6,11 +6,14 @@
  */
 import { ignore } from '../../../common/ignore.ts';
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
+import { memoized } from '../../../common/memoized.ts';
 import { Lock } from '../../connection/lock.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
+import { sameJson } from '../../device/results.ts';
 import type { ServerAnswer } from '../../device/values/server-answer.ts';
-import type { ServerValues } from '../../device/values/server-values.ts';
+import { isData, isStub, type ServerValues } from '../../device/values/server-values.ts';
 import type { ClientRequest } from '../api/requests.ts';
+import { isSameOperation } from '../api/syntax.ts';
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
 import type { ValuesHost } from './host.ts';
 import { RefreshQueue } from './refresh-queue.ts';
@@ -36,6 +39,20 @@ export interface Upkeep {
   wakeRefresh(): void;
   wakeWatches(): void;
 }
+
+/** Documents are shown from their rows, with any selection. Another object may lack a selected `__typename`. */
+function hasObject(value: unknown): boolean {
+  return Array.isArray(value) ? value.some(hasObject) : isData(value) && !isStub(value);
+}
+
+const withoutObjects = memoized(
+  (values: ServerValues): ServerValues => ({
+    at(address) {
+      const value = values.at(address);
+      return hasObject(value) ? undefined : value;
+    },
+  }),
+);
 
 export class KeptValues {
   readonly stored: StoredValues;
@@ -88,8 +105,22 @@ export class KeptValues {
   }
 
   of(request: ClientRequest): ServerValues | undefined {
+    return this.own(request) ?? this.#borrowed(request);
+  }
+
+  own(request: ClientRequest): ServerValues | undefined {
     const key = this.#autoSync.keyOf(request);
     return this.answers.get(key) ?? this.stored.all.get(key);
+  }
+
+  /** The stored values of the same query with other `__typename` fields, such as its preload. */
+  #borrowed(request: ClientRequest): ServerValues | undefined {
+    for (const [key, values] of this.stored.all) {
+      const other = this.#autoSync.queries.get(key)?.request;
+      if (other && sameJson(other.variables, request.variables) && isSameOperation(other, request))
+        return withoutObjects(values);
+    }
+    return undefined;
   }
 
   /** Keeps the server's answer to a query, unless it has no `data`, which says nothing about the values. */

@@ -48,7 +48,7 @@ export class ValueUpkeep implements Upkeep {
     this.#kept = kept;
     this.storing = new ValueStoring(host, autoSync, kept);
     this.#refresh = new ValueRefresh(host, autoSync, kept.queue, {
-      lacksValues: (request) => this.#lacksValues(request, kept.of(request)),
+      lacksValues: (request) => this.#lacksValues(request, kept.own(request)),
       unwatched: () => this.#watches.unwatched,
       take,
       dropStored: (key) => this.#dropStored(key),

@@ -32,6 +32,23 @@ it.each([quarterHour, 1])('shows the overdue jobs %d days later, marked as parti
   expect(results).toEqual([partial('0.0', '1.0', '2.0')]);
 });
 
+it('opens a preloaded screen for a library that adds __typename to its query, with its values and a moved range', async () => {
+  const { openTab, restartOffline } = await openCalendar({ days: 5, jobsPerDay: 2 });
+  const counted = (added: string) => jobsQuery('first: 1', `nodes { title ${added} } totalCount ${added}`);
+  const listed = (added: string) => jobsQuery('orderBy: { startsAt: ASC }', `nodes { title ${added} } ${added}`);
+  const tab = openTab();
+  await tab.client.preload(counted(''), days(0));
+  await tab.client.preload(listed(''), days(2, 4));
+  const { client } = restartOffline(tab);
+
+  const count = await client.execute(counted('__typename'), days(0));
+  const moved = await client.execute(listed('__typename'), days(3, 5));
+
+  expect(count).not.toHaveProperty('errors');
+  expect(count.data).toMatchObject({ jobs: { totalCount: 2, nodes: [{ __typename: 'Job' }] } });
+  expect(moved).toMatchObject({ data: { jobs: { nodes: { length: 2 } } }, extensions: { partial: true } });
+});
+
 it('shows the next days without those that have passed, and with a job that the user has added offline', async () => {
   const { openTab, visit, restartOffline } = await openCalendar({ days: 10, jobsPerDay: 1 });
   const coming = jobsQuery('orderBy: { startsAt: ASC }');
