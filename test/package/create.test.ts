@@ -103,6 +103,28 @@ describe('A new app', () => {
     await items(left).toEqual(['Buy milk♥ 1']);
   });
 
+  it('works online in a browser that blocks site data, also after a sign-in', async () => {
+    const { openTab, pagePort } = await startApp({ DATA_DIR: 'data-blocked', JWT_SECRET: jwtSecret });
+    const other = await openTab('ann');
+    const tab = await browser.context.newPage();
+    await tab.addInitScript(() => {
+      const deny = () => {
+        throw new DOMException('Access is denied for this document.', 'SecurityError');
+      };
+      for (const name of ['indexedDB', 'localStorage', 'sessionStorage'])
+        Object.defineProperty(window, name, { get: deny });
+    });
+    await tab.goto(`http://localhost:${pagePort}`);
+
+    await signIn(tab, await other.evaluate(() => String(sessionStorage.getItem('token'))));
+    await tab.getByText('Signed in as ann').waitFor();
+    await add(tab, 'Buy milk');
+    await other.getByRole('button', { name: 'Like Buy milk' }).click();
+
+    await items(tab).toEqual(['Buy milk♥ 1']);
+    await alert(tab).toContain('cannot store data');
+  });
+
   it('shows a refusal that arrives after its note has gone', async () => {
     const { openTab, url } = await startApp({ DATA_DIR: 'data-gone' });
     const server = clientOf(url);

@@ -11,14 +11,20 @@ const reasons: Record<string, string> = {
 
 /** The server may refuse a write that already shows. It leaves the list, and stays here until it is dismissed. */
 export function Status({ problem }: { readonly problem: Error | undefined }) {
-  const { isConnected, waiting, error = problem, refused } = useSyncStatus(client);
+  const { isConnected, waiting, error, refused } = useSyncStatus(client);
+  // A query may fail for the same reason as the sync.
+  const messages = new Set([error?.message, problem?.message].filter(Boolean));
   return (
     <>
       <p role="status" className="hint">
         {isConnected ? 'Online' : 'Offline'}
         {waiting > 0 && `, ${waiting} waiting`}
       </p>
-      {error && <p role="alert">{error.message}</p>}
+      {[...messages].map((message) => (
+        <p key={message} role="alert">
+          {message}
+        </p>
+      ))}
       {refused.map(({ id, variables: { details, text = details }, error, dismiss }) => (
         <p key={id} role="alert">
           {text ? `“${text}”` : 'Your change'} was not saved: {reasons[error.code] ?? error.message}{' '}
