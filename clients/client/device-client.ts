@@ -30,7 +30,7 @@ import { StorageMonitor } from './storage/storage-monitor.ts';
 import { clearUser } from './storage/user-storage.ts';
 import { Absence, mayLackToken } from './users/absence.ts';
 import { CookieUser } from './users/cookie-user.ts';
-import { closed } from './users/session-errors.ts';
+import { closed, mayHaveUnsent } from './users/session-errors.ts';
 
 type Options = Omit<ClientOptions, 'sync' | keyof ResolverOptions> &
   ResolverOptions & { readonly sync?: readonly unknown[] | undefined };
@@ -231,6 +231,9 @@ export class DeviceClient {
   readonly close = (): Promise<void> => this.#close(false).closed;
 
   readonly clear = async (): Promise<void> => {
+    // An app asks its user before it deletes unsent mutations. The status cannot count those that it could not read.
+    const isUnread = !this.#user.isClosing && this.#user.client?.device === undefined;
+    if (isUnread && this.#parts.monitor.state.get().kind === 'hanging') throw mayHaveUnsent();
     const { closed, stored } = this.#close(true);
     for (const listener of this.#clearListeners.splice(0)) guarded(listener);
     const clear = async () => {

@@ -1,5 +1,6 @@
 /** The errors of a call that finds no session. */
 import { finalErrors, RequestError, temporaryErrors } from '../../connection/request-error.ts';
+import { StorageError } from '../../storage/storage.ts';
 
 export const closed = (): RequestError =>
   new RequestError(finalErrors('BAD_USER_INPUT', 'the client is closed: create another'));
@@ -11,3 +12,9 @@ export function unknownUser(cause: unknown): RequestError {
   const problem = `the device cannot tell who is signed in${cause === undefined ? '' : ` (${String(cause)})`}`;
   return new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or check accessToken`));
 }
+
+export const mayHaveUnsent = (): StorageError =>
+  new StorageError(
+    'its storage does not answer',
+    'It may have unsent mutations, so nothing was deleted: try again later',
+  );

@@ -255,6 +255,27 @@ it('rejects clear while the storage hangs, and deletes the data once it answers'
   expect(await stored()).not.toContain('ann');
 });
 
+it('deletes nothing at clear if a hang has kept the unsent mutations from the status', async () => {
+  await using world = await World.open();
+  const { openTab, device } = await open(world);
+  const first = openTab();
+  await first.client.synced();
+  device.goOffline();
+  await first.client.execute(addNote, { text: 'unsent' });
+  first.kill();
+  device.disk.fail('hangs');
+  device.goOnline();
+  const { client, shown } = openTab();
+  await world.pass(6_000);
+  expect(client.status.get()).toMatchObject({ storage: 'unavailable', waiting: 0 });
+
+  await expect(world.within(10, client.clear())).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
+  device.disk.heal();
+  await world.pass(10_000);
+
+  expect(shown.at(-1)).toEqual({ texts: ['of ann', 'unsent by ann'], source: 'device' });
+});
+
 it('takes a frozen tab for no hang', async () => {
   await using world = await World.open();
   const { openTab } = await open(world);
