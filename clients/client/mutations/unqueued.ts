@@ -132,7 +132,10 @@ export async function sendFromMemory(link: OnlineLink, body: object, call: Call,
   const fence = await untilAnswered(link, keyed({ query: fenceDocument }), call);
   const refusal = fence?.errors && new RequestError(fence.errors);
   if (fence === undefined || refusal?.isTemporary) return lostAnswer;
-  return refusal && isKeyTaken(refusal) ? ((await send()) ?? lostAnswer) : result;
+  if (!refusal || !isKeyTaken(refusal)) return result;
+  // An attempt has been committed. A replica that lacks it may refuse the repetition, which is then no verdict.
+  const repeated = await send();
+  return repeated && tokenIn(repeated) !== undefined ? repeated : lostAnswer;
 }
 
 /** @returns undefined if the outcome is still open after some seconds */

@@ -262,6 +262,25 @@ describe('a mutation from memory', () => {
     expect(await (await delayed[0]?.())?.text()).toContain('IDEMPOTENCY_MISMATCH');
   });
 
+  it('is not reported as refused by a replica that lacks its committed attempt', async () => {
+    const { world, device, tab, stored } = await openBlocked();
+    await tab.close();
+    let attempts = 0;
+    const fetch: ClientOptions['fetch'] = async (address, init) => {
+      if (!String(init.body).includes('createNote')) return await globalThis.fetch(address, init);
+      attempts += 1;
+      const errors = [{ message: 'no such job', extensions: { code: 'DOCUMENT_NOT_FOUND', retry: 'never' } }];
+      if (attempts > 1) return Response.json({ data: null, errors });
+      await globalThis.fetch(address, init);
+      throw new TypeError('Failed to fetch');
+    };
+    const { client } = device.openTab({ sync: [{ collection: 'notes' }], fetch });
+    await world.until(() => client.status.get().isConnected);
+
+    expect(codeOf(await write(client, 'b'))).toBe('OUTCOME_UNKNOWN');
+    expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
+  });
+
   it.each([
     [true, 1],
     [false, 0],
