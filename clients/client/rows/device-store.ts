@@ -81,7 +81,7 @@ export class DeviceStore {
     this.lost = new LostStore(options.storage);
     this.#status = options.status.part();
     options.queue.store.companion = { names: basisKeys, change: (found) => this.copy.noteSending(found) };
-    this.#retry = new Retry(() => this.inTurn(() => this.#save()), {
+    this.#retry = new Retry(() => this.inTurn(() => this.#tryAgain()), {
       firstMilliseconds: 2_000,
       signal: options.signal,
     });
@@ -284,6 +284,14 @@ export class DeviceStore {
       this.#failed(error);
       if (storageErrorOf(error).isFull) this.#options.full();
     }
+    await inSlices(this.#show());
+  }
+
+  /** A tab that only waits for room commits nothing, because each commit makes the leader start its sync again. */
+  async #tryAgain(): Promise<void> {
+    const hasUnsaved = !this.copy.isSaved || this.#included.size > 0;
+    if (hasUnsaved || !this.error.get()?.isFull) return await this.#save();
+    await this.#endFailure();
     await inSlices(this.#show());
   }
 

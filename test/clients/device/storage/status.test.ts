@@ -187,6 +187,21 @@ it('syncs a screen that was mounted while the storage was full, once there is ro
   expect([sources[0], sources.at(-1)]).toEqual(['server', 'device']);
 });
 
+it('does not sync again and again while two tabs wait for room', async () => {
+  await using world = await World.open();
+  const { openTab, device } = await open(world);
+  const tabs = [openTab(), openTab()];
+  await world.settled();
+  device.disk.fail('is full');
+  await Promise.all(tabs.map(({ client }) => client.execute(addNote, { text: 'meanwhile' })));
+  await world.pass(30_000);
+
+  const { down } = device.line.bytes;
+  await world.pass(60_000);
+
+  expect(device.line.bytes.down - down).toBeLessThan(2_000);
+});
+
 it.each(['is full', 'is blocked'] as const)('keeps a scope that the app adds while the storage %s', async (fault) => {
   await using world = await World.open();
   const { openTab, device } = await open(world);
