@@ -55,10 +55,16 @@ async function checkStorage(stage: Stage, number: number): Promise<void> {
   user.device.goOnline();
   await world.pass(patienceMilliseconds);
   await renameAll(stage, number);
-  void user.probe(number);
-  await world.pass(patienceMilliseconds);
-  if (user.writes.get(number) !== 'accepted' || !(await backend.receipts()).includes(number))
-    judge.fault('no verdict', `write ${number} is ${user.writes.get(number)}, on a working network`);
+  // The first write may be stored just before the storage hangs, and then rightly stays queued.
+  const numbers = [number, 10_000 + number];
+  for (const probe of numbers) {
+    void user.probe(probe);
+    await world.pass(patienceMilliseconds / 2);
+  }
+  const outcomes = numbers.map((probe) => user.writes.get(probe));
+  const isCommitted = (await backend.receipts()).includes(10_000 + number);
+  if (!isCommitted || outcomes.some((outcome) => outcome !== 'accepted'))
+    judge.fault('no verdict', `the writes of the check are ${outcomes}, and the last is committed: ${isCommitted}`);
   judge.addVersion(await versionOf(stage));
   expectCurrent(stage);
   const screen = user.visitedInOutage.at(-1);

@@ -18,8 +18,8 @@ const patienceMilliseconds = 90_000;
 /** For a crawling network, a firewall, and a version that a restore has lost. */
 const longPatienceMilliseconds = 6 * 60_000;
 
-/** No step has a number that high. */
-const colleagueOffset = 1_000;
+/** Numbers the further writes of a check. No step has a number that high. */
+const offset = 1_000;
 
 const newTopic = (number: number): Edit => ({
   kind: 'upsert',
@@ -62,7 +62,24 @@ async function* brokenPromises(stage: Stage, user: DeviceName, probe: number): A
   yield* seat.outages.wrongStatuses();
 }
 
-export async function checkStorage(stage: Stage, people: People, operator: Operator, user: DeviceName, probe: number) {
+/**
+ * A write that is stored just before the storage hangs rightly stays queued. The user then makes a second one.
+ * @returns the number of the write that must get the server's verdict
+ */
+async function makeProbe(stage: Stage, people: People, user: DeviceName, number: number): Promise<number> {
+  const { world, recorder } = stage;
+  const write = (probe: number) => {
+    people.write({ user }, newTopic(probe), probe).catch((error) => recorder.fault('failed step', String(error)));
+    return probe;
+  };
+  write(number);
+  if (!stage.seat(user).outages.isBroken) return number;
+  await world.pass(15_000);
+  const isQueued = recorder.write(number)?.mayBeFromMemory === false;
+  return isQueued ? write(number + 2 * offset) : number;
+}
+
+export async function checkStorage(stage: Stage, people: People, operator: Operator, user: DeviceName, number: number) {
   const { world, recorder } = stage;
   const seat = stage.seat(user);
   const isSlow = seat.uplink.isHampered || recorder.journal.restores.length > 0;
@@ -70,14 +87,14 @@ export async function checkStorage(stage: Stage, people: People, operator: Opera
   await operator.recover(servers);
   operator.changeLine(user, 'works');
   const deadline = world.now + patience;
-  const isReady = () => seat.front.canWrite(newTopic(probe)) && seat.front.client.status.get().isConnected;
+  const isReady = () => seat.front.canWrite(newTopic(number)) && seat.front.client.status.get().isConnected;
   // The client may not have noticed yet that its former connection is dead, and the servers need their site's log.
   await world.pass(15_000);
   await world.until(() => isReady() || world.now > deadline);
   // The device shows its own write without a server, so only a colleague's proves that a watch is live.
   const colleague = { user: 'dee', server: homes[user] };
-  await people.write(colleague, newTopic(probe + colleagueOffset), probe + colleagueOffset);
-  people.write({ user }, newTopic(probe), probe).catch((error) => recorder.fault('failed step', String(error)));
+  await people.write(colleague, newTopic(number + offset), number + offset);
+  const probe = await makeProbe(stage, people, user, number);
   for (let pause = 1_000; ; pause = Math.min(2 * pause, 15_000)) {
     await world.pass(pause);
     const { value: fault } = await brokenPromises(stage, user, probe).next();
