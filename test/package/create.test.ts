@@ -121,7 +121,7 @@ describe('A new app', () => {
     await add(tab, 'Buy milk');
     await other.getByRole('button', { name: 'Like Buy milk' }).click();
 
-    await items(tab).toEqual(['Buy milk♥ 1']);
+    await items(tab).toEqual(['Buy milk by ann♥ 1']);
     await alert(tab).toContain('cannot store data');
   });
 
