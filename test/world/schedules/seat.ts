@@ -86,6 +86,9 @@ export class Seat {
       this.front = this.#open();
       this.#back = undefined;
     }
+    // A scope that the storage has not taken ends with its tab, so the app adds it again.
+    const hasEndedTab = event !== 'opens a tab' && event !== 'changes tabs';
+    if (hasEndedTab && this.outages.all.length > 0) this.repeatScopes();
     return true;
   }
 
