@@ -227,6 +227,9 @@ export class Session {
     this.isCleared ||= isCleared;
     if (isCleared) this.#tabs.tell({ kind: 'cleared' });
     this.status.close();
+    // A session that the storage's recovery replaces may still have scopes only in memory.
+    const { scopes } = this.sync;
+    if (!isCleared && !scopes.isSaved) await this.store.inTurn(() => scopes.save());
     await this.store.settled();
     if (this.autoSync && !isCleared) await this.autoSync.saved();
     const { reader } = this;

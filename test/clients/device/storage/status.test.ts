@@ -202,6 +202,23 @@ it('does not sync again and again while two tabs wait for room', async () => {
   expect(device.line.bytes.down - down).toBeLessThan(2_000);
 });
 
+it('keeps a scope that the app adds on a later visit whose storage is blocked from the start', async () => {
+  await using world = await World.open();
+  const { openTab, device } = await open(world);
+  const first = openTab({ autoSync: false });
+  await first.client.synced();
+  await first.close();
+  device.disk.fail('is blocked');
+  const { client, shown } = openTab({ autoSync: false });
+  client.sync({ collection: 'notes' });
+  await world.pass(5_000);
+
+  device.disk.heal();
+  await world.pass(20_000);
+
+  expect(shown.at(-1)).toEqual({ texts: ['of ann'], source: 'device' });
+});
+
 it.each(['is full', 'is blocked'] as const)('keeps a scope that the app adds while the storage %s', async (fault) => {
   await using world = await World.open();
   const { openTab, device } = await open(world);
