@@ -14,7 +14,7 @@ const idleStatus: FilesStatus = { uploads: [], downloads: [], error: undefined }
 
 const unknown: FileInfo = { state: 'NONE', progress: undefined, error: undefined };
 
-/** Runs work on the files of the user who is signed in. It rejects if no user is known, or the storage keeps hanging. */
+/** Runs work on the present user's files. It rejects if no user is known, or if the storage keeps hanging. */
 type WithFiles = <Result>(work: (files: UserFiles) => Promise<Result>) => Promise<Result>;
 
 export class ClientFiles implements Files {
