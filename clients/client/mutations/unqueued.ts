@@ -81,12 +81,14 @@ export function plainBodyOf(call: Call, session: MutationSession | undefined, cl
 
 /**
  * The body of a write that the storage did not take. Under the store's name it replaces the device's earlier writes, as
- * it should. But an earlier one that has yet to arrive would in turn replace it, so then it takes another name.
+ * it should. But an earlier one that has yet to arrive would in turn replace it, and a stuck storage cannot tell which
+ * have arrived. It then goes as an ordinary write, which replaces those that have, and is concurrent with the others.
  */
 export function unstoredBodyOf(write: OutboxWrite, queue: OperationQueue, otherName: string): object {
   const { outbox, store } = queue;
   const isUnsent = (other: OutboxWrite) => !isJudged(other) && other.made.last < write.made.last;
   if (write.request === undefined || ![...store.writes.values()].some(isUnsent)) return queue.bodyOf(write);
+  if (!write.request.causality?.isExplicit) return write.request.body;
   const writer = { client: otherName, after: queue.after(), ...outbox.whileConnected(write) };
   return bodyOf(write.request, outbox.clock, writer);
 }

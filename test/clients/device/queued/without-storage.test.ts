@@ -157,6 +157,24 @@ describe.each(hangs)('if the storage %s', (fault) => {
     expect(client.conflicts.get().get('a')).toMatchObject([{ retained: [{ value: 'older' }] }]);
   });
 
+  it('an edit that meets the fault replaces an older one that another tab has sent but could not mark', async () => {
+    const { world, disk, device, client, openTab, recover, goOffline, textAtServer } = await open();
+    await write(client, 'a');
+    await client.synced();
+    await openTab().client.synced();
+    await goOffline();
+    await client.execute(setText, { text: 'older' });
+    await world.pass(1_000);
+    device.goOnline();
+    await world.until(async () => (await textAtServer()) === 'older');
+    disk.fail(fault);
+
+    expect((await client.execute(setText, { text: 'newer' })).extensions.source).toBe('server');
+    await recover();
+    expect(await textAtServer()).toBe('newer');
+    expect(client.conflicts.get().get('a')).toBeUndefined();
+  });
+
   it('a stored mutation that waits for its verdict is pending, and is committed later', async () => {
     const { world, disk, client, stored, recover } = await open({ waitFor: 'server' });
     const stop = client.status.subscribe(() => {
