@@ -99,7 +99,10 @@ export function release(...changes: readonly Change[]): unknown {
   };
   const spokes = { shop: { teams: { read: true }, members: { read: true }, tasks: { write: true } } };
   // The compiler cannot check rules against fields that come and go.
-  return Reflect.apply(defineCollections, undefined, [collections, { api: { nonNull: true }, spokes }]);
+  return Reflect.apply(defineCollections, undefined, [
+    collections,
+    { api: { nonNull: true, readDefaults: true }, spokes },
+  ]);
 }
 
 export async function addTeam(server: TestServer, team: string, user: string): Promise<void> {
