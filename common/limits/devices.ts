@@ -106,7 +106,7 @@ export const deviceFileLimits = {
 
 export const storageLimits = {
   /** After one call has had no answer for so long, the client goes on without the storage. A commit takes far less. */
-  hangSeconds: 4,
+  hangMilliseconds: 4_000,
   /** For so much longer, a call that only the storage can serve still waits, in case the disk is only slow. */
-  longHangSeconds: 15,
+  longHangMilliseconds: 15_000,
 } as const;

@@ -21,10 +21,11 @@ import {
 } from './transitions.ts';
 
 const tickMilliseconds = 1_000;
+const ticksOfHang = storageLimits.hangMilliseconds / tickMilliseconds;
 
 const hangs = () =>
   new StorageError(
-    `its storage has not answered for ${storageLimits.hangSeconds} s: close the other tabs of this app`,
+    `its storage has not answered for ${storageLimits.hangMilliseconds / 1_000} s: close the other tabs of this app`,
     'Until it answers, changes need a connection',
   );
 
@@ -72,7 +73,7 @@ export class StorageMonitor {
       this.#calls.delete(call);
       if (this.#calls.size === 0) this.#stopTicking();
       else this.#tickLater();
-      if (call.ticks >= storageLimits.hangSeconds) this.report({ kind: 'answered' });
+      if (call.ticks >= ticksOfHang) this.report({ kind: 'answered' });
     };
     this.#calls.add(call);
     this.#tickLater();
@@ -99,7 +100,7 @@ export class StorageMonitor {
     while (!ended.signal.aborted) {
       await this.unlessHanging(done);
       const before = errorOf(this.state.get());
-      await sleep(performance.now() + storageLimits.longHangSeconds * 1_000, ended.signal);
+      await sleep(performance.now() + storageLimits.longHangMilliseconds, ended.signal);
       const state = this.state.get();
       const isSameHang = state.kind === 'hanging' && state.error === before;
       if (isSameHang && !ended.signal.aborted) throw state.error;
@@ -138,7 +139,7 @@ export class StorageMonitor {
 
   get #isOldestStalled(): boolean {
     const [oldest] = this.#calls;
-    return oldest !== undefined && oldest.ticks >= storageLimits.hangSeconds;
+    return oldest !== undefined && oldest.ticks >= ticksOfHang;
   }
 
   #tick(): void {
