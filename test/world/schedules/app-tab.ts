@@ -266,7 +266,11 @@ export class AppTab {
   #watchApart(): void {
     let parts: Record<string, unknown> = {};
     const render = () => {
-      if (parts.receipts && parts.topics)
+      // Without the storage, the server takes a subscription over, and sends no event if it has nothing new to say.
+      // So the source of the last event does not prove that the device still answers both watches.
+      const { storage, isConnected } = this.client.status.get();
+      const mayBeAtServer = storage !== 'ready' && isConnected;
+      if (parts.receipts && parts.topics && !mayBeAtServer)
         this.#report('two watches', { data: parts, extensions: { source: 'device' } });
     };
     for (const query of [`subscription { ${topics} }`, `{ ${receipts} }`])
