@@ -38,6 +38,7 @@ const takeBack = 'takeBackCopies(spoke: "east")';
 const noTasks = { tasks: { totalCount: 0 } };
 
 it('S37, S38: a removed member reads nothing at the shop, which names the seat until the hub removes it again', async () => {
+  allowLoggedError('the hub lacks writes that this spoke has received from it');
   allowLoggedError('the hub has documents or values again that were removed or moved away');
   const { hub, spoke, link } = await restoredAfter(({ admin }) =>
     admin.write(`${dismissal} removeNote(id: "guest") { __typename }`),
