@@ -103,6 +103,9 @@ export class Session {
       shownVersion: () => this.shown.basedOn,
       isLeader: () => this.#tabs.isLeader,
     });
+    // A write replaces the earlier ones that were sent under the same name (W10). The first sending stores a name, but
+    // a full storage may refuse that, so the tabs start from the one that they share already.
+    this.queue.store.client = device;
     this.store = new DeviceStore({
       storage,
       status,

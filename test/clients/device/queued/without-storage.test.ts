@@ -331,6 +331,25 @@ it.each(['is full', ...hangs] as const)('shows an effect without a gap if the st
   expect(counts).toEqual([0, 1]);
 });
 
+it("replaces an own edit that another tab sends while the storage is too full to store the sender's name", async () => {
+  const { world, site, disk, device, client, openTab, recover, goOffline, textAtServer } = await open();
+  await upsert(site.at(0), 'notes', { _id: 'a', job: 'roof' });
+  await openTab().client.synced();
+  await world.settled();
+  await goOffline();
+  await client.execute(setText, { text: 'older' });
+  disk.fail('is full');
+
+  const newer = client.execute(setText, { text: 'newer' });
+  await world.pass(20);
+  device.goOnline();
+
+  expect((await newer).extensions.source).toBe('server');
+  await recover();
+  expect(await textAtServer()).toBe('newer');
+  expect(client.conflicts.get().get('a')).toBeUndefined();
+});
+
 it('drops kept queries to make room for a mutation offline', async () => {
   const { world, site, disk, client, trace, stored, recover, goOffline } = await open({ autoSync: true });
   await upsert(site.at(0), 'reports', { _id: 'r', job: 'roof', text: 'long'.repeat(1_000) });
