@@ -19,6 +19,8 @@ type Names = ReadonlyMap<string, string>;
 /** The fields of `pageInfo` that describe the end of the list at which a page is added. */
 const movingFields = { after: ['endCursor', 'hasNextPage'], before: ['startCursor', 'hasPreviousPage'] };
 
+const entriesOf = (value: unknown): [string, unknown][] => (isContainer(value) ? Object.entries(value) : []);
+
 const keyOf = ({ alias, name }: FieldNode) => (alias ?? name).value;
 
 const fieldsOf = memoized((document: DocumentNode) => {
@@ -65,8 +67,10 @@ function joined(list: Connection, page: Connection, direction: Direction, names:
     value !== null && movingFields[direction].includes(names.get(key) ?? '');
   const members = Object.entries(page).map(([key, value]) => {
     const name = names.get(key);
-    if (name === 'pageInfo')
-      return [key, { ...Object(list[key]), ...Object.fromEntries(Object.entries(Object(value)).filter(moves)) }];
+    if (name === 'pageInfo') {
+      const moved = entriesOf(value).filter(moves);
+      return [key, Object.fromEntries([...entriesOf(list[key]), ...moved])];
+    }
     const isRows = name === 'nodes' || name === 'edges';
     return [key, isRows && Array.isArray(value) ? joinedRows(list[key], value, direction) : value];
   });
@@ -100,7 +104,7 @@ function policyOf(
   const fieldName = field.name.value;
   const keyFor = ({ variables }: Selection) => policies.getStoreFieldName({ typename, fieldName, field, variables });
   if (keyFor(list) !== keyFor(page)) return 'none';
-  const hasNodes = Object.keys(Object(valueAt(data, path))).some((key) => names.get(key) === 'nodes');
+  const hasNodes = entriesOf(valueAt(data, path)).some(([key]) => names.get(key) === 'nodes');
   const replacesNodes = hasNodes && isRelayStyle(policies.getMergeFunction(typename, fieldName, undefined));
   return replacesNodes ? 'replacesNodes' : 'decides';
 }

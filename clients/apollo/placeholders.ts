@@ -3,7 +3,7 @@
  * whose value the device lacks. Apollo caches such a placeholder like any value, so other queries must be kept from it.
  */
 import type { Result } from '../client/api/types.ts';
-import { partsOf, valueAt } from '../libraries/data.ts';
+import { isContainer, partsOf, valueAt } from '../libraries/data.ts';
 import { isNonNullHole } from '../libraries/results.ts';
 
 const fieldAt = (parent: unknown, key: unknown) => `${valueAt(parent, ['__typename'])}.${key}`;
@@ -22,8 +22,8 @@ export class Placeholders {
 
   areIn(data: unknown): boolean {
     if (this.#fields.size === 0) return false;
-    const hasOne = (parent: unknown) =>
-      Object.entries(Object(parent)).some(([key, value]) => value === null && this.#fields.has(fieldAt(parent, key)));
-    return partsOf(data).some(({ value }) => typeof value === 'object' && hasOne(value));
+    const hasOne = (parent: Readonly<Record<string, unknown>>) =>
+      Object.keys(parent).some((key) => parent[key] === null && this.#fields.has(fieldAt(parent, key)));
+    return partsOf(data).some(({ value }) => isContainer(value) && hasOne(value));
   }
 }

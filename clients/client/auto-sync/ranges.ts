@@ -21,7 +21,7 @@ export interface Range {
   readonly conditionsPerMember: number;
 }
 
-/** The server counts the two levels around the alternatives, too. */
+/** The server limits the nodes of a filter. Two of them enclose the combined ranges, and the rest are conditions. */
 export const mostConditions = queryLimits.filterNodes - 2;
 
 /** Each plan asks about all families. The cache starts over once it holds far more than a device can keep. */

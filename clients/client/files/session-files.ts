@@ -49,7 +49,11 @@ export class SessionFiles {
     const signal = anySignal([context.signal]);
     this.#context = context;
     this.userFiles = new UserFiles({
-      ...{ connection, user, signal, status, name },
+      connection,
+      user,
+      signal,
+      status,
+      name,
       ...settings,
       storage: storageOf(storage, user, name, signal),
       isLeader: () => this.#isOpen && queue.isReady(),

@@ -69,7 +69,8 @@ export class LostList {
   /** Resolves once all suspects are judged, or a request has failed. The next periodic check then tries again. */
   async settled(): Promise<void> {
     const { queue, store } = this.#context;
-    // The leader announces verdicts but not new suspects, so a follower must read those from the storage.
+    // The leading tab stores rows that a restore may have lost, and tells no other tab until the server has judged
+    // them. So a following tab reads them from the storage.
     if (!queue.isReady()) await store.inTurn(() => store.lost.load());
     await this.#judge();
   }

@@ -1,4 +1,4 @@
-/** The conflicts of the rows that a device shows, in the same form as the adapters give them to the app. */
+/** `client.conflicts`. It has the form of the TanStack DB and RxDB adapters, so `useConflicts` takes each. */
 import type { VariantShape } from '../../../resolvers/document.ts';
 import type { ConflictsById, Variant } from '../../connection/status.ts';
 import type { ShownState } from './shown-state.ts';

@@ -120,7 +120,7 @@ export type WatchEffect =
 
 export type WatchStep = Step<WatchState, WatchEffect>;
 
-/** What a transition knows beside the state and the event. The shell reads it anew for each event. */
+/** Facts about the client that transitions need. They are passed in with each event, so that transitions stay pure. */
 export interface Context {
   readonly policy: Policy;
   readonly isConnected: boolean;
