@@ -15,6 +15,7 @@ import { BlockedError, isServerFault, RequestError, raise, temporaryErrors } fro
 import { anySignal, throwIfAborted } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import { nobody } from '../connection/users.ts';
+import { isProvisional, undecidedFence } from './fence.ts';
 import {
   type Causality,
   idempotencyKeyOf,
@@ -32,6 +33,8 @@ import {
   isKeyTaken,
   isReplicaBehind,
   isSeenUnknown,
+  isUntried,
+  leaseMilliseconds,
   mayHaveCounted,
   type Verdict,
   verdictOnTakenKey,
@@ -93,6 +96,8 @@ export class Delivery {
   /** Whether an attempt may be on its way. Only a late request has a single sender, which can rule that out. */
   #isInDoubt: boolean;
   #sendsSeen = true;
+  /** Until this time, no attempt at the write can have gone unanswered: none has failed, and no other tab has sent one. */
+  #aloneUntil: number;
 
   constructor(write: OutboxWrite, late: LateRequest | undefined, options: DeliveryOptions) {
     this.#write = write;
@@ -101,6 +106,7 @@ export class Delivery {
     this.#since = (late ?? write).since;
     this.#generation = write.generation ?? 0;
     this.#isInDoubt = late === undefined || late.since !== undefined;
+    this.#aloneUntil = late === undefined && isUntried(write) ? performance.now() + leaseMilliseconds : 0;
   }
 
   /** @see Turn.post @throws what the functions of the late request throw */
@@ -132,12 +138,20 @@ export class Delivery {
     const answer = await this.#post(
       isOperation(request) ? operationRequest({ query: fenceDocument }) : pushRequest(collection, { rows: [emptyRow] }),
     );
+    if (this.#leavesOpen(answer)) return { kind: 'deferred', deferral: 'unavailable', error: undecidedFence() };
     if (answer instanceof RequestError) {
       const refusal = { kind: 'refused', error: answer } as const;
       if (isKeyTaken(answer)) return verdictOnTakenKey(answer);
       return mayHaveCounted(refusal) ? refusal : otherwise;
     }
     return answer?.kind === 'deferred' ? { ...answer, deferral: 'unanswered' } : answer && 'fenced';
+  }
+
+  /** The refusal of an only attempt needs no log, so it does not hold up the outbox while a replica is cut off. */
+  #leavesOpen(fence: Verdict | RequestError | undefined): boolean {
+    if (performance.now() < this.#aloneUntil) return false;
+    if (fence instanceof RequestError) return isProvisional(fence);
+    return fence?.kind === 'accepted' && isProvisional(fence.token);
   }
 
   /** W53. A control is a mutation too, so a site that takes only queries refuses nothing. */
@@ -194,6 +208,7 @@ export class Delivery {
       return claim.isOwnToken || timesBehind < attemptsWithOldToken ? (claim.token ?? late?.token) : undefined;
     };
     const failed = (error: unknown, attempt: number) => {
+      this.#aloneUntil = 0;
       blockage?.failed(error);
       // The sync may keep the device connected while all mutations fail.
       const isOnline = error instanceof SilenceError ? error.hasStalled : wasConnected;

@@ -20,7 +20,7 @@ export type Verdict =
   | { readonly kind: 'refused'; readonly error: RequestError };
 
 /** Longer than most answers take, and short enough to wait for after a tab was killed. */
-const leaseMilliseconds = 2_000;
+export const leaseMilliseconds = 2_000;
 
 /** After so many failures, which may be at several replicas, a write stops holding up the others. */
 const failuresInFront = { fault: 3, unavailable: 3, unanswered: 10 };
@@ -100,11 +100,17 @@ export function cancelled(write: OutboxWrite): OutboxWrite {
   return isUntried(write) ? asCancelled(write) : { ...write, isCancelling: true };
 }
 
-/** W36. A fence has found that the write has counted. Released servers name no token. */
-export function verdictOnTakenKey({ errors }: RequestError): Verdict {
+/** Names a version that has the request which has used the key. Released servers name none. */
+export function tokenOfTakenKey({ errors }: RequestError): string | undefined {
   const token = errors[0]?.extensions?.token;
-  return { kind: 'accepted', token: typeof token === 'string' ? token : undefined };
+  return typeof token === 'string' ? token : undefined;
 }
+
+/** W36. A fence has found that the write has counted. */
+export const verdictOnTakenKey = (error: RequestError): Verdict => ({
+  kind: 'accepted',
+  token: tokenOfTakenKey(error),
+});
 
 /** @param refusal of the fence of a cancelled operation. If it leaves the outcome open, the operation goes on. */
 export function afterFence(write: OutboxWrite, refusal: RequestError | undefined): OutboxWrite | undefined {

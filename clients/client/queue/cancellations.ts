@@ -12,7 +12,9 @@
 import { fenceDocument } from '../../../common/fence-document.ts';
 import { ignore } from '../../../common/ignore.ts';
 import { Lock } from '../../connection/lock.ts';
+import { pause } from '../../connection/pause.ts';
 import { RequestError } from '../../connection/request-error.ts';
+import { isProvisional, undecidedFence } from '../../outbox/fence.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import { afterFence, isCancelled } from '../../outbox/transitions.ts';
 import type { WriteChanges } from '../../outbox/write-store.ts';
@@ -57,10 +59,22 @@ export class Cancellations {
   }
 
   async #fence(key: string): Promise<void> {
+    const { store, user } = this.#queue;
+    for (let round = 0; !this.#signal.aborted; round += 1) {
+      const write = store.writes.get(key);
+      // Each change of the record asks for a fence, and an earlier one may have settled it.
+      if (!needsFence(write) || (await this.#tryFence(write))) return;
+      this.#queue.waiting(user, undecidedFence());
+      await pause(round, this.#signal);
+      // The sync may settle the operation meanwhile, and then no answer would end the report.
+      if (!needsFence(store.writes.get(key))) this.#queue.waiting(user, undefined);
+    }
+  }
+
+  /** @returns false if the fence must be sent again */
+  async #tryFence(write: OutboxWrite): Promise<boolean> {
     const { outbox, store, user } = this.#queue;
-    const write = store.writes.get(key);
-    // Each change of the record asks for a fence, and an earlier one may have settled it.
-    if (!needsFence(write)) return;
+    const { key } = write;
     const options = {
       user,
       signal: this.#signal,
@@ -71,13 +85,16 @@ export class Cancellations {
     };
     let refusal: RequestError | undefined;
     try {
-      await outbox.connection.request(fenceDocument, {}, options);
+      const { token } = await outbox.connection.request(fenceDocument, {}, options);
+      if (isProvisional(token)) return false;
     } catch (error) {
-      if (!(error instanceof RequestError)) return;
+      if (!(error instanceof RequestError)) return true;
+      if (isProvisional(error)) return false;
       refusal = error;
     }
     this.#queue.waiting(user, undefined);
     const settle = (writes: readonly OutboxWrite[]) => new Map(writes.map((one) => [key, afterFence(one, refusal)]));
     await store.update([key], settle);
+    return true;
   }
 }

@@ -299,6 +299,24 @@ describe('a mutation from memory', () => {
     expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
   });
 
+  it('is not reported as refused if the token expires after its committed attempt', async () => {
+    const { world, device, tab, stored } = await openBlocked();
+    await tab.close();
+    let hasExpired = false;
+    const fetch: ClientOptions['fetch'] = async (address, init) => {
+      if (hasExpired) return new Response(null, { status: 401 });
+      const response = await globalThis.fetch(address, init);
+      hasExpired = String(init.body).includes('createNote');
+      if (hasExpired) throw new TypeError('Failed to fetch');
+      return response;
+    };
+    const { client } = device.openTab({ sync: [{ collection: 'notes' }], fetch });
+    await world.until(() => client.status.get().isConnected);
+
+    expect(codeOf(await write(client, 'b'))).toBe('OUTCOME_UNKNOWN');
+    expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
+  });
+
   it.each([
     [true, 1],
     [false, 0],
