@@ -260,7 +260,7 @@ export class Derivation implements DerivedScopes {
     const host = this.#host;
     const { reader } = host;
     await this.#preloads.loaded;
-    if (!this.#isLoaded) this.#isLoaded = (await this.#kept.load()) && reader === host.reader;
+    if (!this.#isLoaded) this.#isLoaded = (await this.#load()) && reader === host.reader;
     const begun = performance.now();
     await inSlices(this.#surveySome());
     if (!reader?.isLive || reader !== host.reader) return;
@@ -273,6 +273,11 @@ export class Derivation implements DerivedScopes {
     await this.#applyPlan(former, oversized);
     if (this.#outdated().length > 0 && host.shown.engine) this.changed();
     host.checkWaiters();
+  }
+
+  /** Without their records, preloads would rank as visits. @returns false if the storage fails */
+  async #load(): Promise<boolean> {
+    return (await this.#preloads.load()) && (await this.#kept.load());
   }
 
   /** A query counts as synced only once its rows are committed, or a restart would show its lists as empty. */

@@ -87,6 +87,10 @@ export class KeptQueries {
   readonly #unsaved = new Set<string>();
   readonly #storageCalls = new Lock();
   #unrecognizedKeys: readonly string[] = [];
+  /** False while another tab may have other failures, because it is new or has them from a former leader. */
+  #areFailuresShared = false;
+  /** The keys that other tabs have changed since a read began, whose result may be older. */
+  #heardDuringRead: Set<string> | undefined;
   #lastUse = 0;
   #hasLoadFailed = false;
 
@@ -94,7 +98,7 @@ export class KeptQueries {
     const { device, signal, storage } = options;
     this.#options = options;
     this.#tell = joinTabs<TabMessage>(`tideline kept ${device}`, (message) => this.#hear(message), signal);
-    const timer = setInterval(() => this.#uses.size > 0 && this.#announce({}), announcementMilliseconds);
+    const timer = setInterval(() => this.#renewLeases(), announcementMilliseconds);
     // The timer must not keep Node running.
     timer.unref?.();
     const leave = () => this.#tell({ tab: this.#tab, inUse: [], combinesRanges: true });
@@ -109,17 +113,11 @@ export class KeptQueries {
   /** Takes over the stored queries, but keeps unsaved changes. @returns false if the storage fails */
   async load(): Promise<boolean> {
     // Each answer of another tab starts a plan, which repeats a failed load. Asking again would make that a busy loop.
-    if (!this.#hasLoadFailed) this.#announce({ isNew: true });
-    const read = async () => {
-      const known = [...this.all.keys()];
-      const found = await this.#options.storage.read(prefix);
-      const keys = new Set([...known, ...Array.from(found.keys(), (key) => key.slice(prefix.length))]);
-      // Only this file writes these entries.
-      this.#take(Array.from(keys, (key) => [key, found.get(prefix + key) as StoredQuery | undefined]));
-      this.isLoaded = true;
-      return true;
-    };
-    const hasLoaded = await this.#storageCalls.run(read).catch(() => false);
+    if (!this.#hasLoadFailed) {
+      this.#areFailuresShared = false;
+      this.#announce({ isNew: true });
+    }
+    const hasLoaded = await this.#read();
     this.#hasLoadFailed = !hasLoaded;
     return hasLoaded;
   }
@@ -131,9 +129,7 @@ export class KeptQueries {
 
   isInUse(key: string): boolean {
     if (this.#uses.has(key)) return true;
-    for (const [tab, { inUse, until }] of this.#otherTabs)
-      if (until < performance.now()) this.#otherTabs.delete(tab);
-      else if (inUse.has(key)) return true;
+    for (const { inUse } of this.#otherTabs.values()) if (inUse.has(key)) return true;
     return false;
   }
 
@@ -179,7 +175,9 @@ export class KeptQueries {
 
   /** @param unrecognizedKeys the synced queries for which an older tab must not wait */
   setFailures(actualFailures: Failures, unrecognizedKeys = this.#unrecognizedKeys): void {
-    if (sameJson([actualFailures, unrecognizedKeys], [this.failures, this.#unrecognizedKeys])) return;
+    const isSame = sameJson([actualFailures, unrecognizedKeys], [this.failures, this.#unrecognizedKeys]);
+    if (isSame && this.#areFailuresShared) return;
+    this.#areFailuresShared = true;
     const failures = { ...Object.fromEntries(unrecognizedKeys.map((key) => [key, unrecognized])), ...actualFailures };
     this.failures = actualFailures;
     this.#unrecognizedKeys = unrecognizedKeys;
@@ -214,6 +212,14 @@ export class KeptQueries {
     for (const [key, query] of written) if (this.all.get(key) === query) this.#unsaved.delete(key);
   }
 
+  /** Renews the uses of this tab, and ends those of silent tabs, whose queries may then have to leave. */
+  #renewLeases(): void {
+    if (this.#uses.size > 0) this.#announce({});
+    const silent = [...this.#otherTabs].filter(([, { until }]) => until < performance.now());
+    for (const [tab] of silent) this.#otherTabs.delete(tab);
+    if (silent.some(([, { inUse }]) => inUse.size > 0)) this.#options.changed();
+  }
+
   #announce(more: Omit<TabMessage, 'tab' | 'inUse'>): void {
     this.#tell({ tab: this.#tab, inUse: [...this.#uses.keys()], combinesRanges: true, ...more });
   }
@@ -225,10 +231,31 @@ export class KeptQueries {
     this.failures = actualFailures ?? failures ?? this.failures;
     if (isNew) {
       this.#announce({});
-      // The next plan then tells the new tab, too.
-      this.#unrecognizedKeys = [];
+      this.#areFailuresShared = false;
+      // A new leader knows only the stored queries. A tab that could not reach this one may have deleted some of them,
+      // for example because its storage was blocked when it asked for the name of the tabs' channel.
+      void this.#read();
     }
+    for (const [key] of changes) this.#heardDuringRead?.add(key);
     this.#take(changes);
+  }
+
+  /** @returns false if the storage fails */
+  #read(): Promise<boolean> {
+    const read = async () => {
+      const heard = new Set<string>();
+      this.#heardDuringRead = heard;
+      const found = await this.#options.storage.read(prefix).finally(() => {
+        this.#heardDuringRead = undefined;
+      });
+      const keys = new Set([...this.all.keys(), ...Array.from(found.keys(), (key) => key.slice(prefix.length))]);
+      for (const key of heard) keys.delete(key);
+      // Only this file writes these entries.
+      this.#take(Array.from(keys, (key) => [key, found.get(prefix + key) as StoredQuery | undefined]));
+      this.isLoaded = true;
+      return true;
+    };
+    return this.#storageCalls.run(read).catch(() => false);
   }
 
   #take(changes: NonNullable<TabMessage['changes']>): void {

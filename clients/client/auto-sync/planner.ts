@@ -25,7 +25,7 @@ import { type KeptQueries, storedBytesOf } from './kept-queries.ts';
 import type { Budget } from './options.ts';
 import type { Preloads } from './preloads.ts';
 import { scopeMeeting } from './ranges.ts';
-import { type Candidate, ranked } from './ranking.ts';
+import { type Candidate, ranked, type Standing } from './ranking.ts';
 import type { Surveys } from './surveys.ts';
 import { countRanges, Widening } from './widening.ts';
 
@@ -48,8 +48,8 @@ interface Exclusion {
   readonly errors: Errors;
   /** The queries in use that have crowded it out. It gets another chance when one of them ends. */
   readonly rivals: readonly string[];
-  /** A visit also gets another chance when the app preloads it. */
-  readonly wasVisit: boolean;
+  /** Visits and preloads have different shares of the budget, so a change between them gives another chance too. */
+  readonly standing: Standing;
 }
 
 /** What one plan starts from. */
@@ -141,7 +141,7 @@ export class Planner {
   /** Stops syncing a query until its use ends. The server answers it meanwhile. */
   exclude(key: string, errors: Errors, rivals: readonly string[] = []): void {
     const { kept, preloads } = this.#options;
-    this.#excluded.set(key, { errors, rivals, wasVisit: preloads.standingOf(key) === 'visited' });
+    this.#excluded.set(key, { errors, rivals, standing: preloads.standingOf(key) });
     kept.setSynced(key, false);
     preloads.noteDropped([key]);
   }
@@ -230,7 +230,7 @@ export class Planner {
   }
 
   #readmit(): void {
-    const { host, kept, preloads } = this.#options;
+    const { host, kept } = this.#options;
     for (const [key, retry] of this.#retries) {
       if (!kept.all.has(key)) this.#retries.delete(key);
       else if (retry === 'due' && host.store.error.get() === undefined) {
@@ -238,11 +238,16 @@ export class Planner {
         this.#excluded.delete(key);
       }
     }
-    for (const [key, { rivals, wasVisit }] of this.#excluded) {
-      const isPromoted = wasVisit && preloads.standingOf(key) === 'pending';
-      if (isPromoted || !rivals.every((rival) => kept.isInUse(rival))) this.#excluded.delete(key);
-    }
+    for (const [key, exclusion] of this.#excluded) if (this.#mayFitNow(key, exclusion)) this.#excluded.delete(key);
     for (const key of this.#tooWide) if (!kept.all.has(key)) this.#tooWide.delete(key);
+  }
+
+  #mayFitNow(key: string, { errors, rivals, standing }: Exclusion): boolean {
+    const { kept, preloads } = this.#options;
+    if (rivals.some((rival) => !kept.isInUse(rival))) return true;
+    if (standing === 'visited') return preloads.standingOf(key) === 'pending';
+    // A query that has failed as a preload may still be on a screen. A full storage has no share for visits.
+    return preloads.standingOf(key) === 'visited' && kept.isInUse(key) && errors !== notStored;
   }
 
   #candidates(): readonly Candidate[] {
@@ -321,12 +326,15 @@ export class Planner {
 
   /** Lets go of the scopes that nothing needs. @returns all scopes that may be replaced */
   #tidy({ held, met, admission }: Situation): readonly UsedScope[] {
-    const { host, surveys } = this.#options;
+    const { host, surveys, preloads } = this.#options;
     const needed = new Needs();
     needed.addAll(admission.needs);
     // A query keeps its windows until its whole ranges have loaded.
     for (const [key, needs] of this.#widened)
       if (!met.hasAll(needs)) needed.addAll(surveys.known.get(key)?.needs ?? needs);
+    // A preload that is being rejected keeps its rows for that moment, because a screen may show the same query.
+    for (const key of this.#excluded.keys())
+      if (preloads.standingOf(key) === 'pending') needed.addAll(surveys.known.get(key)?.needs ?? new Needs());
     const followed = host.shown.scopes.filter((scope) => !scope.isDerived || this.#wanted.has(nameOf(scope)));
     const pinned = scopesOfOutbox(host, followed);
     const scopes = withUses(held, needed).filter(({ key }) => key === undefined || !pinned.has(key));

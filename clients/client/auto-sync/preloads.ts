@@ -43,7 +43,7 @@ const lapseMilliseconds = 30 * 24 * hourMilliseconds;
 
 export class Preloads {
   /** Resolves once the stored records have been read, or the storage has failed. */
-  readonly loaded: Promise<void>;
+  readonly loaded: Promise<unknown>;
   readonly #options: PreloadsOptions;
   readonly #records = new Map<string, PreloadRecord>();
   /** The keys of the records that are `dropped`. */
@@ -52,6 +52,7 @@ export class Preloads {
   readonly #writes = new Lock();
   readonly #tell: TellTabs<readonly Change[]>;
   #reportedCount = 0;
+  #isLoaded = false;
 
   constructor(options: PreloadsOptions) {
     const { storage, device, signal } = options;
@@ -61,12 +62,18 @@ export class Preloads {
     };
     this.#options = options;
     this.#tell = joinTabs<readonly Change[]>(`tideline preloads ${device}`, hear, signal);
-    this.loaded = this.#writes.run(() => this.#load()).catch(ignore);
+    this.loaded = this.load();
     storage.onEnd((end) => end === 'lost' && this.#change([...this.#records]));
   }
 
   get dropped(): readonly string[] {
     return [...this.#dropped];
+  }
+
+  /** Reads the stored records, unless that has succeeded before. @returns false if the storage fails */
+  async load(): Promise<boolean> {
+    if (!this.#isLoaded) await this.#writes.run(() => this.#read()).catch(ignore);
+    return this.#isLoaded;
   }
 
   get(key: string): PreloadRecord | undefined {
@@ -123,11 +130,12 @@ export class Preloads {
     });
   }
 
-  async #load(): Promise<void> {
+  async #read(): Promise<void> {
     const { storage, kept } = this.#options;
     // Only this file writes these entries.
     const found = (await storage.read(prefix)) as ReadonlyMap<string, PreloadRecord>;
     const stored = Array.from(found, ([name, record]) => [name.slice(prefix.length), record] as const);
+    this.#isLoaded = true;
     this.#take(stored.filter(([key]) => !this.#records.has(key) && !this.#unsaved.has(key)));
     this.release(stored.filter(([, { state, at }]) => state === 'dropped' && hasLapsed(at)).map(([key]) => key));
     if (kept.isLoaded) this.noteDropped([...this.#records.keys()].filter((key) => !kept.all.has(key)));

@@ -49,13 +49,15 @@ export interface Disk {
   /** A change fails if it writes such a key. */
   refuses: RegExp | undefined;
   refusals: number;
+  /** The keys that were written or deleted, in order. */
+  readonly writes: string[];
   used(): number;
 }
 
 function limited(storage: DeviceStorage): { readonly storage: DeviceStorage; readonly disk: Disk } {
   const sizes = new Map<string, number>();
   const used = () => [...sizes.values()].reduce((sum, size) => sum + size, 0);
-  const disk: Disk = { quota: Number.POSITIVE_INFINITY, refuses: undefined, refusals: 0, used };
+  const disk: Disk = { quota: Number.POSITIVE_INFINITY, refuses: undefined, refusals: 0, writes: [], used };
   const update: DeviceStorage['update'] = (keys, change) =>
     storage.update(keys, (found) => {
       const entries = change(found);
@@ -68,6 +70,7 @@ function limited(storage: DeviceStorage): { readonly storage: DeviceStorage; rea
         throw new DOMException('', 'QuotaExceededError');
       }
       for (const [key, size] of changed) sizes.set(key, size);
+      disk.writes.push(...entries.keys());
       return entries;
     });
   return { disk, storage: { read: (prefix) => storage.read(prefix), update, onEnd: (end) => storage.onEnd(end) } };

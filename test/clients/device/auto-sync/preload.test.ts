@@ -75,6 +75,22 @@ describe.each(['leader', 'follower'])('in the %s', (role) => {
     const { client } = calendar.restartOffline(tab, { autoSync });
     for (const at of range(5)) await calendar.expectOnDevice(client, day, days(at));
   });
+
+  it('keeps the rows of a mounted screen whose own preload does not fit', async () => {
+    const calendar = await openCalendar({ days: 3 });
+    const options = { autoSync: { queries: 2 } };
+    const tab = await openAs(role, calendar, options);
+    for (const at of range(2)) await tab.client.preload(day, days(at));
+    tab.client.watch(day, days(2), () => undefined);
+    await tab.client.synced();
+    const writes = calendar.disk.writes.length;
+
+    await expect(tab.client.preload(day, days(2))).rejects.toMatchObject({ code: 'PAYLOAD_TOO_LARGE' });
+    await calendar.world.pass(5_000);
+
+    expect(calendar.disk.writes.slice(writes).filter((key) => key.includes(' copy rows '))).toEqual([]);
+    await calendar.expectOnDevice(calendar.restartOffline(tab, options).client, day, days(2));
+  });
 });
 
 it('stores the values of more preloads at once than a tab holds answers', async () => {
