@@ -45,7 +45,9 @@ export const errorAt = (
 ): GraphQLFormattedError =>
   plainError(new GraphQLError(error.message, { nodes: info.fieldNodes, path, originalError: error }));
 
-export const isTyped = (value: unknown): value is TypedDocument => Object(value).document instanceof Row;
+/** An edge has a `document` too, but no definition. */
+export const isTyped = (value: unknown): value is TypedDocument =>
+  Object(value).document instanceof Row && 'definition' in Object(value);
 
 /** Optimistic functions return documents as custom resolvers do. */
 const typedOf = (value: unknown): TypedDocument | undefined =>

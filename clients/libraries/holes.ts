@@ -79,8 +79,8 @@ function warnOfHiddenRow(path: ErrorPath): void {
 }
 
 /**
- * Leaves out each new row that lacks a non-null value, such as a row that the user has created offline. So a list that
- * is on the screen stays there and stays live, and gets the row once the server has answered.
+ * Leaves out each new row that lacks a non-null value, such as an unsent row under the option `strictNonNull`. So a list
+ * that is on the screen stays there and stays live, and gets the row once the server has answered.
  */
 export function withoutIncompleteRows({ seen, ...result }: PageResult): Result {
   if (seen === undefined || !lacksNonNull(result)) return result;

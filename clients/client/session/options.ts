@@ -16,6 +16,7 @@ export interface CheckedOptions {
   readonly allowsPartial: boolean;
   /** Whether the app names an option under which an offline result may have data beside its errors. */
   readonly takesHoles: boolean;
+  readonly strictNonNull: boolean;
   readonly waitFor: WaitFor | undefined;
   readonly listRefusals: boolean | undefined;
   readonly log: Log | undefined;
@@ -30,6 +31,7 @@ interface GivenOptions {
   readonly autoSync?: unknown;
   readonly resolvers?: unknown;
   readonly partial?: unknown;
+  readonly strictNonNull?: unknown;
   readonly waitFor?: unknown;
   readonly listRefusals?: unknown;
   readonly log?: Log | undefined;
@@ -57,6 +59,7 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
     budget: checkedBudget(options.autoSync),
     allowsPartial: checkedFlag('partial', options.partial) ?? false,
     takesHoles: Boolean(options.autoSync || options.resolvers),
+    strictNonNull: checkedFlag('strictNonNull', options.strictNonNull) ?? false,
     waitFor: checkedWaitFor(options.waitFor),
     listRefusals: checkedFlag('listRefusals', options.listRefusals),
   };

@@ -66,7 +66,8 @@ const awaitsChunk = ({ shown, hasTried }: ReadSession): boolean => shown.engine?
 
 async function fromDevice({ session, kept }: Device, request: ClientRequest, policy: Policy): Promise<Result> {
   const values = kept?.of(request);
-  const filled = { ...request, values, partial: partialOffline(session, request, policy) };
+  const partial = partialOffline(session, request, policy);
+  const filled = { ...request, values, partial, strictNonNull: policy.strictNonNull };
   let local = await session.shown.query(filled);
   if (local.kind === 'uncovered' && awaitsChunk(session)) {
     // The device may lack only code, which is on its way from the browser's cache (V98).

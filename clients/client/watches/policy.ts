@@ -7,6 +7,7 @@ export interface ReadDefaults {
   readonly allowsPartial: boolean;
   /** Whether the app has set `autoSync` or `resolvers`. */
   readonly takesHoles: boolean;
+  readonly strictNonNull: boolean;
   /** Undefined without `autoSync`. */
   readonly budget: object | undefined;
 }
@@ -36,6 +37,8 @@ export interface Policy {
    * - `ofOwnWrites`: also the holes that the user's own write has caused, so that the write shows at once.
    */
   readonly holesOnline: 'none' | 'inFirstResult' | 'ofOwnWrites';
+  /** Whether the libraries hide an unsent write that would show with `null` in a non-null field. */
+  readonly strictNonNull: boolean;
 }
 
 export function policyOf(request: ClientRequest, defaults: ReadDefaults): Policy {
@@ -51,5 +54,6 @@ export function policyOf(request: ClientRequest, defaults: ReadDefaults): Policy
     allowsPartial,
     isAllOrNothing,
     holesOnline: request.awaitsValues ? 'none' : holes,
+    strictNonNull: defaults.strictNonNull,
   };
 }

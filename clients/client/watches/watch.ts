@@ -200,7 +200,8 @@ export class RunningWatch {
       const { shown } = device.session;
       const fillers = () => this.#fillers(device);
       const restart = (next: Cause) => this.#runOnDevice(next);
-      const run = { shown, request: this.#watch.request, fillers, restart, send: this.#send };
+      const request = { ...this.#watch.request, strictNonNull: this.#policy.strictNonNull };
+      const run = { shown, request, fillers, restart, send: this.#send };
       startDeviceRun(run, cause, this.#begin('device'));
     } else if (errors) {
       this.#send({

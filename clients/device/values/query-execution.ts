@@ -11,6 +11,7 @@ import { referenceShownBy, storedKey } from '../../../definitions/names.ts';
 import { memberAt } from '../../../definitions/required.ts';
 import { definedFields } from '../../../definitions/values.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
+import { equalValues } from '../../../replica/values/value.ts';
 import type { TypedDocument } from '../../../resolvers/nodes.ts';
 import type { LocalRequest, Merged } from '../engine-types.ts';
 import { Execution, type Hole, isTyped, type Memory } from '../execution.ts';
@@ -72,6 +73,8 @@ export class QueryExecution extends Execution {
   /** The document within a server's value whose fields are being resolved. */
   #overlaid: TypedDocument | undefined;
   #isMergeable = true;
+  /** Whether the field that is being resolved lies within something that an unsent write has added. */
+  #isWithinUnsent = false;
   /** Why each root field is a hole, for those that are. */
   readonly #rootReasons: NotSyncedError[] = [];
 
@@ -109,6 +112,23 @@ export class QueryExecution extends Execution {
   }
 
   protected override field(field: PlannedField, parent: unknown): unknown {
+    if (this.#isWithinUnsent || !this.#isUnsent(field, parent)) return this.#resolved(field, parent);
+    this.#isWithinUnsent = true;
+    const value = this.#resolved(field, parent);
+    this.#isWithinUnsent = false;
+    return value;
+  }
+
+  /** Whether an unsent write has created the field's document, or has changed the field, such as an attachment. */
+  #isUnsent({ name }: PlannedField, parent: unknown): boolean {
+    if (!isTyped(parent) || !(parent.document instanceof WrittenRow)) return false;
+    const { definition, document } = parent;
+    const confirmed = this.#reader.confirmed(document.collection, document.id);
+    const key = storedKey(definition.fields, name);
+    return !confirmed || !equalValues(document.fields[key] ?? null, confirmed.fields[key] ?? null);
+  }
+
+  #resolved(field: PlannedField, parent: unknown): unknown {
     const reader = this.#reader;
     if (this.#overlaid && parent === this.#overlaid && this.#mayBeConcealed(field, this.#overlaid))
       return this.missed(field, parent, needsServer(`the field ${field.name}`));
@@ -192,7 +212,9 @@ export class QueryExecution extends Execution {
   /** @param isNonNull by default true, because the type of a field within a server's value is unknown */
   #leaveUnfilled(reason: NotSyncedError, isNonNull = true): void {
     this.#unfilled.push(keyOfAddress(this.#address()));
-    this.errors.push(holeError(reason, [...this.path], isNonNull));
+    // The libraries leave out a row with a hole that is marked, and apps rely on seeing their unsent writes offline.
+    const isMarked = !this.#isWithinUnsent || this.#query.request.strictNonNull === true;
+    this.errors.push(holeError(reason, [...this.path], isNonNull && isMarked));
   }
 
   /** A stored value has only the id of a document, which is of no use without the row. */

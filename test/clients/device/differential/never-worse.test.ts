@@ -22,10 +22,7 @@ const collections = defineCollections(
   {
     extend(builder, { reader }) {
       builder.objectField('Post', 'loud', (t) =>
-        t.string({
-          nullable: true,
-          resolve: ({ rank }) => new Promise<string>((resolve) => setTimeout(resolve, 50, `${rank}!`)),
-        }),
+        t.string({ resolve: ({ rank }) => new Promise<string>((resolve) => setTimeout(resolve, 50, `${rank}!`)) }),
       );
       builder.queryFields((t) => ({
         feed: t.field({

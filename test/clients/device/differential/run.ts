@@ -52,7 +52,9 @@ export async function play(
   device.line.delay(delayMilliseconds);
   const [first] = story;
   if (first?.kind === 'storage' && first.state !== 'working') device.disk.fail(faults[first.state]);
-  const tab = clientOptions && device.openTab({ ...clientOptions, ...(usesCookies && { accessToken: undefined }) });
+  // The views rely on the schema's types, so the judge allows no null in a non-null field.
+  const fixed = { strictNonNull: true, ...(usesCookies && { accessToken: undefined }) };
+  const tab = clientOptions && device.openTab({ ...clientOptions, ...fixed });
   const page = tab?.page ?? new Page(world, device, 'ann');
   const url = `${device.line.url}/graphql`;
   const token = () => device.token;

@@ -1,4 +1,7 @@
-/** W66. Offline, the device may lack a value. `quote` is non-null and `loud` is nullable, and both need the server. */
+/**
+ * W66. Offline, the device may lack a value. `quote` is non-null and `loud` is nullable, and both need the server. The
+ * clients have `strictNonNull`, except in the tests that say "by default".
+ */
 import { join } from 'node:path';
 import type { ApolloClient } from '@apollo/client';
 import { type Exchange, Client as Urql } from '@urql/core';
@@ -10,8 +13,15 @@ import type { Client, ClientOptions } from '../../../../clients/client/api/types
 import { partsOf, valueAt } from '../../../../clients/libraries/data.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
-import { anyone, collection, defineCollections, reference, string } from '../../../../definitions/language.ts';
-import { adminSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import {
+  anyone,
+  attachment,
+  collection,
+  defineCollections,
+  reference,
+  string,
+} from '../../../../definitions/language.ts';
+import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { root } from '../../../tidy/source-files.ts';
 import { type Bundle, bundle } from '../../../world/platform/bundles.ts';
 import { openWorld, settled } from '../../../world/present.ts';
@@ -50,7 +60,12 @@ async function open(options: Partial<ClientOptions> = {}) {
   const token = await tokenOf({ sub: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
   const openTab = () =>
-    device.openTab({ ...options, autoSync: true, sync: [{ collection: 'chats' }, { collection: 'messages' }] });
+    device.openTab({
+      strictNonNull: true,
+      ...options,
+      autoSync: true,
+      sync: [{ collection: 'chats' }, { collection: 'messages' }],
+    });
   const tab = openTab();
   await settled();
   async function goOffline() {
@@ -63,6 +78,8 @@ async function open(options: Partial<ClientOptions> = {}) {
   }
   return { tab, openTab, goOffline, goOnline };
 }
+
+const byDefault = { strictNonNull: undefined };
 
 async function addRow(client: Client, rank: number) {
   await client.execute(add, { message: messageOf({ action: 'add', rank }) });
@@ -101,6 +118,43 @@ it('says of each value that the device lacks whether its field is non-null', asy
     ['replies', 'NOT_SYNCED', true],
     ['hint', 'NOT_SYNCED', undefined],
   ]);
+});
+
+it('by default, marks no hole within an unsent row, attachment or reference, but each other one', async () => {
+  const access = { read: anyone, create: anyone, update: anyone };
+  const topics = { title: string(), editor: reference('people'), photo: attachment() };
+  const collections = defineCollections(
+    { people: collection('Person', { name: string() }, { access }), topics: collection('Topic', topics, { access }) },
+    {
+      extend(builder) {
+        builder.objectField('Person', 'badge', (t) => t.string({ resolve: () => 'badge' }));
+        builder.objectField('Topic', 'replies', (t) => t.stringList({ resolve: () => [] }));
+      },
+    },
+  );
+  const settings = { ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret };
+  const server = (await World.present.openSite({ collections, settings })).at(0);
+  for (const _id of ['ann', 'bob']) await upsert(server, 'people', { _id });
+  for (const _id of ['renamed', 'reassigned']) await upsert(server, 'topics', { _id, editor: 'ann' });
+  const device = await World.present.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server });
+  const { client } = device.openTab({ sync: [{ collection: 'topics' }, { collection: 'people' }], resolvers: {} });
+  await settled();
+  device.goOffline();
+  const { id: photo } = await client.files.add(new Uint8Array([1, 2, 3]));
+  const written = await client.execute(`mutation {
+    renamed: updateTopic(id: "renamed", set: { title: "new" }) { __typename }
+    reassigned: updateTopic(id: "reassigned", set: { editor: "bob", photo: "${photo}" }) { __typename }
+    createTopic(topic: { _id: "created", editor: "ann" }) { __typename }
+  }`);
+  expect(written.errors).toBeUndefined();
+  async function marksOf(id: string) {
+    const { errors = [] } = await client.execute(`{ topic(id: "${id}") { editor { badge } photo { url } replies } }`);
+    return Object.fromEntries(errors.map(({ path, extensions }) => [path?.at(-1), extensions?.nonNull === true]));
+  }
+
+  expect(await marksOf('renamed')).toEqual({ badge: true, replies: true });
+  expect(await marksOf('reassigned')).toEqual({ badge: false, url: false, replies: true });
+  expect(await marksOf('created')).toEqual({ badge: false, replies: false });
 });
 
 describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (name) => {
@@ -186,6 +240,43 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
       expect(frames).toEqual(['10=q10 9=q9', '10=q10', '11=q11 10=q10']);
     },
   );
+
+  it.each(['cache-first', 'no-cache'] as const)(
+    'by default, shows an unsent row with null in a %s list, also after a restart and by itself',
+    async (fetchPolicy) => {
+      const { tab, openTab, goOffline, goOnline } = await open(byDefault);
+      const before = await appOn(tab).mount(quoted, { fetchPolicy });
+      await goOffline();
+
+      await addRow(tab.client, 11);
+      await tab.close();
+      const { mount, ask } = appOn(openTab());
+      const after = await mount(quoted, { fetchPolicy });
+      expect(await ask(`{ message(id: "${idOf(11)}") { id rank quote } }`)).toBe('11=null');
+      expect(await ask('{ message(id: "m8") { id rank quote } }')).toBe('NOT_SYNCED');
+      await goOnline();
+
+      expect(before.frames).toEqual(['10=q10 9=q9', '11=null 10=q10 9=q9']);
+      expect(after.frames).toEqual(['11=null 10=q10 9=q9', '11=q11 10=q10 9=q9']);
+    },
+  );
+
+  it('by default, shows a row that its own mutation has returned with null', async () => {
+    const { tab, goOffline, goOnline } = await open(byDefault);
+    const { apollo, mount } = appOn(tab);
+    const { frames } = await mount(quoted);
+    await goOffline();
+
+    await apollo.mutate({
+      mutation: parse(`mutation ($message: MessageCreateInput!) {
+        createMessage(message: $message) { message { id rank quote } } }`),
+      variables: { message: messageOf({ action: 'add', rank: 11 }) },
+    });
+    await settled();
+    await goOnline();
+
+    expect(frames).toEqual(['10=q10 9=q9', '11=null 10=q10 9=q9', '11=q11 10=q10 9=q9']);
+  });
 
   it('shows the new row in a list with the same arguments that needs no such value', async () => {
     const { tab, goOffline } = await open();
@@ -302,6 +393,17 @@ describe.each<[string, () => Exchange[]]>([
 
     expect(frames).toEqual(['10=q10 9=q9', '10=q10', '11=q11 10=q10']);
   });
+
+  it('by default, shows an unsent row with null and no error', async () => {
+    const { tab, goOffline, goOnline } = await open(byDefault);
+    const frames = await mount(tab.client, quoted);
+    await goOffline();
+
+    await addRow(tab.client, 11);
+    await goOnline();
+
+    expect(frames).toEqual(['10=q10 9=q9', '11=null 10=q10 9=q9', '11=q11 10=q10 9=q9']);
+  });
 });
 
 describe('Relay', () => {
@@ -346,5 +448,16 @@ describe('Relay', () => {
     await goOnline();
 
     expect(shown()).toMatch(/^11=q11 10=q10 8=q8 /);
+  });
+
+  it('by default, shows an unsent row with null', async () => {
+    const { tab, goOffline } = await open(byDefault);
+    const { shown } = mount(tab.client);
+    await settled();
+    await goOffline();
+
+    await addRow(tab.client, 11);
+
+    expect(shown()).toMatch(/^11=null 10=q10 9=q9 /);
   });
 });

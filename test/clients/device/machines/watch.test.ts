@@ -20,7 +20,7 @@ import { ServerAnswer } from '../../../../clients/device/values/server-answer.ts
 import { ignoring, type Samples, testEachPair } from './pairs.ts';
 
 const request = requestOf('{ n }', {});
-const withAutoSync = { allowsPartial: false, takesHoles: true, budget: {} };
+const withAutoSync = { allowsPartial: false, takesHoles: true, strictNonNull: false, budget: {} };
 const online: Context = {
   policy: policyOf(request, withAutoSync),
   isConnected: true,
@@ -523,7 +523,7 @@ test.each([
   [withAutoSync, { awaitsValues: true }, ['rowsAndValues', false, 'none']],
   [withAutoSync, { fresh: true }, ['caughtUpRows', false, 'ofOwnWrites']],
 ])("the policy of the client's %j and the call's %j is %j", (defaults, options, expected) => {
-  const plain = { allowsPartial: false, takesHoles: false, budget: undefined };
+  const plain = { allowsPartial: false, takesHoles: false, strictNonNull: false, budget: undefined };
 
   const policy = policyOf(requestOf('{ n }', {}, options), { ...plain, ...defaults });
 
