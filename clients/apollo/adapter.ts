@@ -81,6 +81,7 @@ export class Adapter {
     this.#awaitVerdict = afterVerdicts(client, () => this.#refreshEdited());
     this.queries = new LiveQueries(client, {
       show: (changed) => this.cache.together(() => this.#show(changed)),
+      fill: (left) => this.cache.fill(left),
       forget: () => this.#forget(),
     });
     this.cache = new LiveCache(apollo, this.queries, {

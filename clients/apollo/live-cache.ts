@@ -138,6 +138,15 @@ export class LiveCache {
     this.#schedule();
   }
 
+  /** Renews an unused query that the cache could answer. It may share a field with a query in use, which must win. */
+  fill(left: ApolloQuery): void {
+    if (!this.stored(left.request).complete) return;
+    this.echo(
+      () => true,
+      () => this.#write(left),
+    );
+  }
+
   /** The server's next results may lack a queued mutation, and would take its `update` back for a moment. */
   holdEdits(): void {
     this.#holding ??= setTimeout(() => this.releaseEdits(), holdMilliseconds);

@@ -8,6 +8,7 @@ import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { withMissingAsHoles } from './holes.ts';
+import { LeftQueries } from './left-queries.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';
 import { isLocal, isNotSynced, isSuperseded, lacksNonNull, type PageResult } from './results.ts';
@@ -15,6 +16,8 @@ import type { Size } from './sizes.ts';
 
 interface LibraryCache<Sent extends Request> {
   show(changed: ReadonlySet<LiveQuery<Sent>>): void;
+  /** Writes a query that is no longer used, and leaves those in use as they are. */
+  fill(left: LiveQuery<Sent>): void;
   /** Drops all data, because they are those of another user. */
   forget(): void;
 }
@@ -26,6 +29,7 @@ export class LiveQueries<Sent extends Request> {
   readonly #cache: LibraryCache<Sent>;
   readonly #queriesByKey = new Map<string, LiveQuery<Sent>>();
   readonly #unusedByKey = new Map<string, LiveQuery<Sent>>();
+  readonly #left = new LeftQueries<Sent>((key, query) => this.#putAway(key, query));
   /** What the library is told once the cache is current. */
   readonly #deliveries: (() => void)[] = [];
   #lastQueued: Promise<unknown> = Promise.resolve();
@@ -82,18 +86,16 @@ export class LiveQueries<Sent extends Request> {
   /** Keeps a query live. @returns a function to call once, when the query is no longer used */
   retain(key: string, request: Sent): () => void {
     const newPage = (request: Sent) => new Page(this.#client, request, this.#schedule);
-    const query = this.get(key) ?? this.#unusedByKey.get(key) ?? new LiveQuery(request, newPage);
+    const unused = this.#left.end(key) ?? this.#unusedByKey.get(key);
+    const query = this.get(key) ?? unused ?? new LiveQuery(request, newPage);
     this.#unusedByKey.delete(key);
     this.#queriesByKey.set(key, query);
     if (query.users++ === 0) query.start(request);
     else void this.lookAtUser();
     return () => {
       if (--query.users > 0) return;
-      query.stop();
       this.#queriesByKey.delete(key);
-      if (query.isExtended) this.#unusedByKey.set(key, query);
-      for (const old of [...this.#unusedByKey.keys()].slice(0, -libraryLimits.rememberedLists))
-        this.#unusedByKey.delete(old);
+      this.#left.add(key, query);
       this.#schedule();
     };
   }
@@ -203,7 +205,15 @@ export class LiveQueries<Sent extends Request> {
     return { execute, watch: source.watch };
   }
 
+  #putAway(key: string, query: LiveQuery<Sent>): void {
+    query.stop();
+    if (query.isExtended) this.#unusedByKey.set(key, query);
+    for (const old of [...this.#unusedByKey.keys()].slice(0, -libraryLimits.rememberedLists))
+      this.#unusedByKey.delete(old);
+  }
+
   #forget(): void {
+    this.#left.clear();
     this.#unusedByKey.clear();
     for (const query of this.all()) query.reset();
     guarded(() => this.#cache.forget());
@@ -227,6 +237,7 @@ export class LiveQueries<Sent extends Request> {
     const changed = new Set(queries.filter((query) => query.advance()));
     this.#hasAnswered ||= changed.size > 0;
     if (changed.size > 0) guarded(() => this.#cache.show(changed));
+    this.#left.follow((query) => guarded(() => this.#cache.fill(query)));
     for (const delivery of this.#deliveries.splice(0)) guarded(delivery);
   }
 }

@@ -2,6 +2,7 @@
 import type { Result } from '../client/api/types.ts';
 import { continuationOf } from './continuation.ts';
 import { GrowingPages } from './growing-pages.ts';
+import { leavesHole } from './left-queries.ts';
 import { keyOf, type Page, type Request } from './page.ts';
 import { loadedOf, PagedList, type ShownPage } from './paged-list.ts';
 import { isLocal, lacksNonNull } from './results.ts';
@@ -17,6 +18,8 @@ export class LiveQuery<Sent extends Request> {
   /** The first page before the last change. The app may still render it, and take its cursor from there. */
   formerFirst: ShownPage<Sent> | undefined;
   users = 0;
+  /** V87. Whether the library's cache may have a null for a value that the device has lacked. */
+  hasHole = false;
   readonly #first: Page<Sent>;
   readonly #newPage: (request: Sent) => Page<Sent>;
   /** A page that continues no list, such as a page with a higher limit, keeps its variables. */
@@ -72,6 +75,7 @@ export class LiveQuery<Sent extends Request> {
   /** Begins again with only the first page. */
   reset(): void {
     this.stop();
+    this.hasHole = false;
     this.#later = [];
     this.#growing.clear();
     this.#first.start();
@@ -123,6 +127,7 @@ export class LiveQuery<Sent extends Request> {
     const parts = [this.#first, ...this.#later];
     const shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : this.#growing.shownOf(part)));
     this.shown = shown.map((page, at) => (at === 0 ? page : asSeen(page)));
+    this.hasHole = shown.some(({ result }) => leavesHole(result, this.hasHole));
     this.#results = this.pages.map(({ result }) => result);
     return true;
   }

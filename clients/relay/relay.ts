@@ -75,6 +75,7 @@ class LiveEnvironment extends relay.Environment {
     this.#client = client;
     this.#queries = new LiveQueries(client, {
       show: (changed) => this.#writer.show(changed),
+      fill: (left) => this.#writer.fill(left),
       forget: () => this.#forget(),
     });
     this.#writer = new StoreWriter(this, client, this.#queries, options.getDataID ?? usualId);

@@ -64,6 +64,12 @@ export class StoreWriter {
     this.#write((query) => due.has(query));
   }
 
+  /** Renews an unused query. It may share a connection with a query in use, which must win. */
+  fill(left: Query): void {
+    this.#publish([left]);
+    this.rewrite(() => true);
+  }
+
   /** Writes the device's results again, and of the server's results the new and the chosen ones. */
   rewrite(isChosen: (query: Query) => boolean): void {
     this.#write((query) => isOnDevice(query) || this.#unwritten.has(query) || isChosen(query));

@@ -5,6 +5,7 @@ import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { partsOf, valueAt } from '../libraries/data.ts';
 import { withKnownValues, withoutRowErrors } from '../libraries/holes.ts';
+import { beyondLimit } from '../libraries/left-queries.ts';
 import { Page, type Request } from '../libraries/page.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
@@ -181,8 +182,8 @@ export class Queries {
   /** Graphcache shows all pages of a list in the hook of any of them. */
   #watchUsed(): void {
     const used = new Set<Query>();
-    for (const query of this.#watched) {
-      if (!query.isMounted || used.has(query)) continue;
+    for (const query of this.#needed()) {
+      if (used.has(query)) continue;
       for (const shown of this.#cache === 'normalized' ? query.list : [query]) used.add(shown);
     }
     for (const query of this.#watched) if (!used.has(query)) query.stop();
@@ -193,12 +194,22 @@ export class Queries {
     }
   }
 
+  /** V87. An unmounted query whose last result lacks a value stays live, because its next mount shows that result. */
+  #needed(): Query[] {
+    const isLeft = ({ isMounted, hasHole }: Query) => !isMounted && hasHole;
+    const needed = [...this.#watched].filter((query) => query.isMounted || isLeft(query));
+    const dropped = beyondLimit(needed.filter(isLeft));
+    return needed.filter((query) => !dropped.includes(query));
+  }
+
   #tell(query: Query): void {
     const result = query.takeNews(this.#cache);
     if (result === undefined) return;
     query.isOutdated = false;
     this.#publish(query, result);
     query.wake();
+    // This result may be the one for which an unmounted query has kept its watch.
+    if (!query.isMounted) this.#schedule();
   }
 
   #publish(query: Query, result: Result): void {
@@ -248,6 +259,7 @@ export class Queries {
     for (const query of this.#queriesByKey.values()) {
       query.known = undefined;
       query.isSeen = false;
+      query.hasHole = false;
       query.growing.clear();
       query.endList();
     }

@@ -4,6 +4,7 @@ import type { Result } from '../client/api/types.ts';
 import { idOf, valueAt } from '../libraries/data.ts';
 import { GrowingPages } from '../libraries/growing-pages.ts';
 import { type ErrorPath, typeSafe, withKnownValues, withoutIncompleteRows } from '../libraries/holes.ts';
+import { leavesHole } from '../libraries/left-queries.ts';
 import type { Page, Request } from '../libraries/page.ts';
 import { isUnreachable, lacksNonNull, type PageResult } from '../libraries/results.ts';
 import type { CacheKind } from './caches.ts';
@@ -22,6 +23,8 @@ export class Query {
   isOutdated = false;
   /** Whether the user has had all its values once, so that only new rows lack any. */
   isSeen = false;
+  /** V87. Whether urql's last data may have a null for a value that the device has lacked. */
+  hasHole = false;
   /** Whether a suspending hook has asked for the query. */
   suspends = false;
   /** The last result with data that urql has had. */
@@ -68,6 +71,7 @@ export class Query {
     // W63. The page is looking for a row that this result has pushed out.
     if (this.page.isPending && result.data !== this.latest) return undefined;
     this.taken = result;
+    this.hasHole = leavesHole(result, this.hasHole);
     if (result.data !== this.latest) this.former = this.latest;
     this.latest = result.data;
     if (isAnswer) this.isAsked = false;

@@ -2,6 +2,8 @@
 export const libraryLimits = {
   /** So many unused queries remember their pages, so that a list has its length when the user comes back to it. */
   rememberedLists: 20,
+  /** So many unused queries stay live until the server has given the values that their last results lack. */
+  leftQueries: 20,
   /** A paged list adds at most so many pages to keep the rows that it has shown. Each page is a watch. */
   addedPages: 50,
   /** A first page grows by at most so many rows to keep those that it has shown. */

@@ -166,6 +166,11 @@ export const returningStory = (policy: string): Step[] =>
     own add 12, own cheer 9, own spam 13, unmount list, other vote 12, mount list network-only, unmount loud, cut,
     mount loud ${policy}, mount one ${policy}, own vote 9, own add 14, other remove 8, heal, other vote 9`);
 
+/** A view is left while a new row lacks a value of the server, and comes back once the server has the row. */
+export const leftIncompleteStory = (policy: string): Step[] =>
+  storyOf(`mount loud ${policy}, cut, own add 11, unmount loud, mount loud ${policy}, unmount loud, heal,
+    mount loud ${policy}`);
+
 /** Users come and go while views are mounted. A story with cookies begins with a visitor. */
 export const signInStory = (way: SignIn['kind'], policy: string): Step[] =>
   storyOf(`mount list ${policy}, mount loud ${policy}, ${way} ann, own add 11, ${way} bob, other add 12, ${way} nobody,
@@ -192,6 +197,7 @@ export const troubleStories = (policy: string): Record<string, Step[]> => ({
   'V25: sign-ins by a cookie': signInStory('cookie', policy),
   "V25: sign-ins by the app's own mutation": signInStory('mutation', policy),
   'W66: a field that was never loaded': neverLoadedStory(policy),
+  'V87: a view that was left without a value of the server': leftIncompleteStory(policy),
   'a storage that becomes full': failingStorageStory('full', policy),
   'a storage that begins to hang': failingStorageStory('hanging', policy),
   'a storage that is blocked from the start': missingStorageStory('blocked', policy),
