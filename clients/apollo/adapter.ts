@@ -17,6 +17,7 @@ import { type EchoTest, isOnDevice, LiveCache } from './live-cache.ts';
 import { currentOf, MountedQueries } from './mounted-queries.ts';
 import { OpenLists } from './open-lists.ts';
 import { type ApolloQuery, type ApolloRequest, type Hints, queryKey, type Selection } from './requests.ts';
+import { SuspendingHooks } from './suspending-hooks.ts';
 
 interface Observer {
   next(result: Apollo.ApolloLink.Result): void;
@@ -67,6 +68,7 @@ export class Adapter {
   readonly #client: OperationClient;
   readonly #apollo: Apollo.ApolloClient;
   readonly #links: AppLinks;
+  readonly #suspending: SuspendingHooks;
   readonly #awaitVerdict: (result: Result) => Promise<void>;
   /** By their keys, the queries that the client has answered, and whether the cache has only a part of their rows. */
   readonly #answered = new Map<string, 'whole' | 'partial'>();
@@ -78,6 +80,7 @@ export class Adapter {
     this.#client = client;
     this.#apollo = apollo;
     this.#links = new AppLinks(apollo);
+    this.#suspending = new SuspendingHooks(apollo);
     this.#awaitVerdict = afterVerdicts(client, () => this.#refreshEdited());
     this.queries = new LiveQueries(client, {
       show: (changed) => this.cache.together(() => this.#show(changed)),
@@ -327,6 +330,7 @@ export class Adapter {
   #forget(): void {
     this.#answered.clear();
     this.cache.expire();
+    this.#suspending.suspend();
     void this.#apollo.cache.reset();
     this.#apollo.reFetchObservableQueries().catch(ignore);
     // An observable keeps its data while it refetches, and after an error. A read of the empty cache drops them.

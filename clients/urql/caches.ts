@@ -1,6 +1,6 @@
 /** The app's own cache, which stands before the device client. */
-import { type Client, formatDocument, makeOperation, type Operation, type OperationResult } from '@urql/core';
-import { map, pipe, subscribe } from 'wonka';
+import { type Client, formatDocument, makeOperation, type Operation } from '@urql/core';
+import { pipe, subscribe } from 'wonka';
 import type { Result } from '../client/api/types.ts';
 
 export type CacheKind = 'none' | 'document' | 'normalized';
@@ -42,23 +42,4 @@ export function onCacheHit(
       queueMicrotask(() => look(key));
     }),
   );
-}
-
-/** Marks the blank result that a query shows between two users. Graphcache passes `extensions` on as they are. */
-export const betweenUsers: Readonly<Record<string, unknown>> = {};
-
-/**
- * The hooks of React take `fetching` from a result, but Graphcache drops that member. A hook would then have no data,
- * no error and no sign of loading. No exchange of ours runs after Graphcache, so this wraps a method of the client.
- */
-export function showFetchingBetweenUsers(urql: Client): void {
-  const execute = urql.executeRequestOperation.bind(urql);
-  const marked = (result: OperationResult) =>
-    result.extensions === betweenUsers ? { ...result, fetching: true } : result;
-  function executeRequestOperation(operation: Operation) {
-    const results = execute(operation);
-    // The source also has methods, such as `toPromise`.
-    return Object.assign(pipe(results, map(marked)), results);
-  }
-  Object.assign(urql, { executeRequestOperation });
 }

@@ -9,7 +9,8 @@ import { beyondLimit } from '../libraries/left-queries.ts';
 import { Page, type Request } from '../libraries/page.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
-import { betweenUsers, type CacheKind, cacheBefore } from './caches.ts';
+import { markBlank } from './between-users.ts';
+import { type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
 import { keepAddedRows } from './open-lists.ts';
 import { requestOf, resultOf } from './operations.ts';
@@ -26,6 +27,7 @@ export class Queries {
   readonly #rewriteLater: (result: Result) => Promise<void>;
   #cache: CacheKind = 'none';
   #userChanges = 0;
+  #hasFormerUser = false;
   #isScheduled = false;
 
   constructor(client: OperationClient, urql: Client, emit: (result: OperationResult) => void) {
@@ -39,6 +41,13 @@ export class Queries {
 
   isMounted(key: number): boolean {
     return this.#queriesByKey.get(key)?.isMounted === true;
+  }
+
+  /** V25. Whether the app's cache may have a former user's data for a query. No exchange can empty that cache. */
+  isCacheOutdated(key: number): boolean {
+    if (this.#cache === 'none') return false;
+    if (this.#client.connection.glance() === 'other') return true;
+    return this.#hasFormerUser && this.#queriesByKey.get(key)?.known === undefined;
   }
 
   run(operation: Operation): void {
@@ -221,7 +230,8 @@ export class Queries {
     const isOutdated = () => madeAt !== this.#userChanges || connection.glance() === 'other';
     // Rows may share an object, such as their author. Graphcache would then give them the same author for good.
     const data = this.#cache === 'normalized' ? shown.data && JSON.parse(JSON.stringify(shown.data)) : shown.data;
-    this.#send(query, { ...resultOf(query.operation, { ...shown, data }), stale: query.isAsked }, isOutdated);
+    const told = { ...resultOf(query.operation, { ...shown, data }), stale: query.isAsked };
+    this.#emit(query.suspends ? expiring(told, isOutdated, () => this.#renewed(query)) : told);
   }
 
   /**
@@ -229,28 +239,26 @@ export class Queries {
    * @param data null empties mounted hooks, too
    */
   #withdraw(query: Query, data?: null): void {
-    const blank = { ...resultOf(query.operation, { data }), stale: true, fetching: true, extensions: betweenUsers };
-    this.#send(query, blank, () => true);
+    const extensions = markBlank(() => this.#renewed(query));
+    this.#emit({ ...resultOf(query.operation, { data }), stale: true, extensions });
   }
 
-  #send(query: Query, result: OperationResult, isOutdated: () => boolean): void {
-    const renewed = async () => {
-      await this.#client.connection.presentUser();
-      if (query.isOutdated) await new Promise<void>((resolve) => query.waiting.push(resolve));
-    };
-    this.#emit(query.suspends ? expiring(result, isOutdated, renewed) : result);
+  /** Resolves once the query has a result of the present user, or nobody waits for one. */
+  async #renewed(query: Query): Promise<void> {
+    await this.#client.connection.presentUser();
+    if (query.isOutdated) await new Promise<void>((resolve) => query.waiting.push(resolve));
   }
 
   /** @param wasKnown false if the client has answered for its likely user */
   #changeUser(wasKnown: boolean): void {
     const answered = [...this.#watched].filter(({ page, known }) => page.result ?? known);
     this.#userChanges += 1;
+    this.#hasFormerUser ||= wasKnown;
     this.#forget();
     for (const query of answered) {
       query.stop();
       query.isOutdated = query.isMounted;
-      // A mounted hook cannot be made to suspend, and its component relies on data.
-      if (wasKnown && query.isMounted && !query.suspends) this.#withdraw(query, null);
+      if (wasKnown && query.isMounted) this.#withdraw(query, null);
     }
     this.#schedule();
   }

@@ -7,7 +7,8 @@ import { headerCheck } from '../libraries/headers.ts';
 import { asSuccess, withMissingAsHoles } from '../libraries/holes.ts';
 import { sourceFor } from '../libraries/uploads.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
-import { onCacheHit, showFetchingBetweenUsers } from './caches.ts';
+import { showLoadingBetweenUsers, withOwnPolicy } from './between-users.ts';
+import { onCacheHit } from './caches.ts';
 import { headersOf, requestOf, resultOf } from './operations.ts';
 import { Queries } from './queries.ts';
 
@@ -26,7 +27,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     const results = makeSubject<OperationResult>();
     const queries = new Queries(client, urql, results.next);
     const stopsByKey = new Map<number, () => void>();
-    showFetchingBetweenUsers(urql);
+    showLoadingBetweenUsers(urql, (key) => queries.isCacheOutdated(key));
     onCacheHit(
       urql,
       (key) => queries.isMounted(key),
@@ -66,7 +67,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
 
     function run(operation: Operation): void {
       if (operation.kind !== 'mutation') checkHeaders(headersOf(operation));
-      if (operation.kind === 'query') queries.run(operation);
+      if (operation.kind === 'query') queries.run(withOwnPolicy(operation));
       else if (operation.kind === 'mutation') void mutate(operation);
       else if (operation.kind === 'subscription') subscribe(operation);
       else tearDown(operation);

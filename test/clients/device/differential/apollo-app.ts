@@ -9,7 +9,16 @@ import {
   type TypedDocumentNode,
 } from '@apollo/client';
 import { setContext } from '@apollo/client/link/context';
-import { ApolloProvider, useQuery, useSuspenseQuery } from '@apollo/client/react';
+import {
+  ApolloProvider,
+  createQueryPreloader,
+  type QueryRef,
+  useBackgroundQuery,
+  useQuery,
+  useReadQuery,
+  useSuspenseFragment,
+  useSuspenseQuery,
+} from '@apollo/client/react';
 import { relayStylePagination } from '@apollo/client/utilities';
 import { createElement, startTransition } from 'react';
 import { connectApollo, tidelineLink } from '../../../../clients/apollo/apollo.ts';
@@ -90,13 +99,44 @@ function useRows(query: Query, props: ViewProps, next?: (data: Data) => Record<s
   return useShown(props.name, { rows: rowsOf(data), error, isVoid, refetch: () => refetch(), more });
 }
 
-function Suspending(props: ViewProps) {
-  const { data, refetch } = useSuspenseQuery(list, { ...policyOf(props), queryKey: props.visit });
+function useSuspending(props: ViewProps, errorPolicy: 'none' | 'all') {
+  const options = { ...policyOf(props), errorPolicy, queryKey: [props.name, props.visit] };
+  const { data, error, refetch } = useSuspenseQuery(list, options);
   return useShown(props.name, {
     rows: rowsOf(data),
-    isVoid: !data?.messages,
+    error,
+    isVoid: !data?.messages && !error,
     refetch: () => startTransition(() => void Promise.allSettled([refetch()])),
   });
+}
+
+function Reader({ name, queryRef }: { readonly name: string; readonly queryRef: QueryRef<Data> }) {
+  const { data } = useReadQuery(queryRef);
+  return useShown(name, { rows: rowsOf(data), isVoid: !data?.messages });
+}
+
+function Background({ name, visit }: ViewProps) {
+  const [queryRef] = useBackgroundQuery(list, { queryKey: [name, visit] });
+  return createElement(Reader, { name, queryRef });
+}
+
+const pinned: TypedDocumentNode<Row> = gql('fragment Pinned on Message { rank votes }');
+
+/** Shows the pinned message, if another view has loaded it. */
+function Fragment({ name, id }: ViewProps) {
+  const { data } = useSuspenseFragment({ fragment: pinned, from: { __typename: 'Message', id } });
+  return useShown(name, { rows: [data] });
+}
+
+/** A router preloads a query, and may show its screen much later. */
+function preloadingViews(apollo: ApolloClient) {
+  const preload = createQueryPreloader(apollo);
+  let preloaded: QueryRef<Data> | undefined;
+  const queryRef = () => (preloaded ??= preload(list));
+  return {
+    preloading: ({ name }: ViewProps) => useShown(name, { isVoid: !queryRef() }),
+    preloaded: ({ name }: ViewProps) => createElement(Reader, { name, queryRef: queryRef() }),
+  };
 }
 
 const views = {
@@ -104,7 +144,10 @@ const views = {
   loud: (props: ViewProps) => useRows(loud, props),
   quoted: (props: ViewProps) => useRows(quoted, props),
   one: (props: ViewProps) => useRows(one, props),
-  suspending: Suspending,
+  suspending: (props: ViewProps) => useSuspending(props, 'none'),
+  lenient: (props: ViewProps) => useSuspending(props, 'all'),
+  background: Background,
+  fragment: Fragment,
   byPolicy: (props: ViewProps) => useRows(byPolicy, props, (data) => ({ after: data.messages?.pageInfo?.endCursor })),
   byAlias: (props: ViewProps) => useRows(byAlias, props, (data) => ({ from: data.messages?.pageInfo?.next })),
   byKey: (props: ViewProps) => useRows(byKey, props, (data) => ({ last: rowsOf(data)?.at(-1)?.rank })),
@@ -145,7 +188,7 @@ export function start({ client, url, token }: Setup) {
   const apollo = new OwnClient({ link, cache: newCache(), devtools: { enabled: false } });
   if (client) connectApollo(client, apollo);
   return startApp({
-    views,
+    views: { ...views, ...preloadingViews(apollo) },
     provide(children) {
       const props = { client: apollo, children };
       return createElement(ApolloProvider, props);

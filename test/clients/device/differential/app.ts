@@ -27,6 +27,8 @@ export interface Frame {
   readonly error?: string | undefined;
   /** The library has given the view no data, no error and no sign of loading. A component would throw. */
   readonly isVoid?: boolean | undefined;
+  /** The view is suspended or has thrown, and its boundary shows in its place. */
+  readonly isFallback?: boolean | undefined;
 }
 
 export interface ViewProps {
@@ -71,6 +73,7 @@ interface Shown {
   readonly rows?: readonly Row[] | undefined;
   readonly error?: unknown;
   readonly isVoid?: boolean;
+  readonly isFallback?: boolean;
   refetch?(): unknown;
   more?(): unknown;
 }
@@ -97,12 +100,15 @@ export function useShown(name: string, shown: Shown): null {
   const rows = shown.rows?.map(({ rank, votes, loud, quote }) => ({ rank, votes, loud, quote }));
   useLayoutEffect(() => {
     shownByView.set(name, shown);
-    framesByView.get(name)?.push({ rows, error: codeOf(shown.error), isVoid: shown.isVoid });
+    framesByView
+      .get(name)
+      ?.push({ rows, error: codeOf(shown.error), isVoid: shown.isVoid, isFallback: shown.isFallback });
   });
   return null;
 }
 
-const Blank = ({ name, error }: { readonly name: string; readonly error?: unknown }) => useShown(name, { error });
+const Blank = ({ name, error }: { readonly name: string; readonly error?: unknown }) =>
+  useShown(name, { error, isFallback: true });
 
 class Boundary extends Component<{ readonly name: string; readonly children?: ReactNode }> {
   override state = { error: undefined };

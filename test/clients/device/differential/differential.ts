@@ -5,6 +5,7 @@ import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import { scaled, seed } from '../../../seed.ts';
 import { root } from '../../../tidy/source-files.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
+import type { App, Setup } from './app.ts';
 import { faultsOf } from './judge.ts';
 import { type Program, play, type Scene } from './run.ts';
 import { describeStep, drawStory, type Repertoire, type Step, withFailingStorage } from './story.ts';
@@ -33,17 +34,23 @@ function isOffered(step: Step, before: Scene | undefined): boolean {
   return step.kind !== 'more' || before?.late.get(step.view)?.at(-1)?.error === undefined;
 }
 
+export async function programOf({ app, alias, options }: Pick<Driver, 'app' | 'alias' | 'options'>): Promise<Program> {
+  // StrictMode and the libraries' warnings need the development build.
+  const define = { 'process.env.NODE_ENV': '"development"' };
+  const build = { define, alias, absWorkingDir: join(root, 'test/clients') };
+  const load = await bundle<{ start(setup: Setup): App }>(
+    `./test/clients/device/differential/${app}`,
+    undefined,
+    build,
+  );
+  return { load, options: await options?.() };
+}
+
 export function describeDifferences(title: string, driver: Driver): void {
   describe(title, () => {
     let program: Program;
     beforeAll(async () => {
-      // StrictMode and the libraries' warnings need the development build.
-      const define = { 'process.env.NODE_ENV': '"development"' };
-      const build = { define, alias: driver.alias, absWorkingDir: join(root, 'test/clients') };
-      program = {
-        load: await bundle(`./test/clients/device/differential/${driver.app}`, undefined, build),
-        options: await driver.options?.(),
-      };
+      program = await programOf(driver);
     });
 
     const seeds = Array.from({ length: scaled(driver.seeds ?? 3) }, (_, at) => seed + at);
