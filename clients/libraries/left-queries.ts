@@ -4,16 +4,8 @@
  * the value has come.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import type { Result } from '../client/api/types.ts';
 import type { LiveQuery } from './live-query.ts';
 import type { Request } from './page.ts';
-import { isHole, isUnreachable } from './results.ts';
-
-/** Whether the library has a hole after this result. It keeps its data if the server cannot be reached. */
-export function leavesHole(result: Result, hadHole: boolean): boolean {
-  if (isUnreachable(result)) return hadHole;
-  return result.errors?.some((error) => isHole(error, result)) === true;
-}
 
 /** The queries that have waited longest, if there are too many. Each of them costs a watch. */
 export const beyondLimit = <Left>(left: Iterable<Left>): Left[] => [...left].slice(0, -libraryLimits.leftQueries);

@@ -2,15 +2,20 @@
 import type { Result } from '../client/api/types.ts';
 import { continuationOf } from './continuation.ts';
 import { GrowingPages } from './growing-pages.ts';
-import { leavesHole } from './left-queries.ts';
 import { keyOf, type Page, type Request } from './page.ts';
 import { loadedOf, PagedList, type ShownPage } from './paged-list.ts';
-import { isLocal, lacksNonNull } from './results.ts';
+import { isHole, isLocal, isUnreachable, lacksNonNull } from './results.ts';
 import type { Size } from './sizes.ts';
 
 /** A later page may be new to the device, but it belongs to a list that is on the screen, and must not fail that. */
 const asSeen = <Sent extends Request>(page: ShownPage<Sent>): ShownPage<Sent> =>
   lacksNonNull(page.result) ? { ...page, result: { seen: {}, ...page.result } } : page;
+
+/** Whether the library has a hole after this result. It keeps its data if the server cannot be reached. */
+export function leavesHole(result: Result, hadHole: boolean): boolean {
+  if (isUnreachable(result)) return hadHole;
+  return result.errors?.some((error) => isHole(error, result)) === true;
+}
 
 export class LiveQuery<Sent extends Request> {
   /** What the cache is to show, page by page. Empty before the first result. Each change makes a new array. */

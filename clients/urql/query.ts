@@ -4,7 +4,7 @@ import type { Result } from '../client/api/types.ts';
 import { idOf, valueAt } from '../libraries/data.ts';
 import { GrowingPages } from '../libraries/growing-pages.ts';
 import { type ErrorPath, typeSafe, withKnownValues, withoutIncompleteRows } from '../libraries/holes.ts';
-import { leavesHole } from '../libraries/left-queries.ts';
+import { leavesHole } from '../libraries/live-query.ts';
 import type { Page, Request } from '../libraries/page.ts';
 import { isUnreachable, lacksNonNull, type PageResult } from '../libraries/results.ts';
 import type { CacheKind } from './caches.ts';
