@@ -79,7 +79,7 @@ function warnOfHiddenRow(path: ErrorPath): void {
 }
 
 /**
- * Leaves out each new row that lacks a non-null value, such as an unsent row under the option `strictNonNull`. So a list
+ * Leaves out each new row that lacks a non-null value, such as an unsent row under `strictNonNull`. So a list
  * that is on the screen stays there and stays live, and gets the row once the server has answered.
  */
 export function withoutIncompleteRows({ seen, ...result }: PageResult): Result {

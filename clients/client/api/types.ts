@@ -160,8 +160,8 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   /** Offline, a query that the scopes do not cover answers from the rows that are there. */
   readonly partial?: boolean | undefined;
   /**
-   * For Apollo, urql and Relay. An unsent write that lacks a non-null value of the server shows only once the server has
-   * it. By default it shows at once, with `null` in that field.
+   * For Apollo, urql and Relay. An unsent write that lacks a non-null value of the server shows only once the server
+   * has it. By default it shows at once, with `null` in that field.
    */
   readonly strictNonNull?: boolean | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */
