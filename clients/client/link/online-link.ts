@@ -26,6 +26,8 @@ export class OnlineLink {
   readonly #storage: Store<StorageState>;
   readonly #waiters: Waiters;
   readonly #unstored = new Set<Promise<unknown>>();
+  /** The token of the last result of each watch that the server answers; undefined while it waits for a first one. */
+  readonly watchTokens = new Map<object, string | undefined>();
 
   constructor(connection: Connection, user: User, storage: Store<StorageState>, signal: AbortSignal) {
     this.connection = connection;

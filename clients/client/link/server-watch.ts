@@ -60,10 +60,12 @@ export class ServerWatch {
 
   stop(): void {
     this.#stopped.abort();
+    this.#link.watchTokens.delete(this);
   }
 
   #follow(): void {
     const { connection, user } = this.#link;
+    this.#noteToken(undefined);
     const variables = () => this.#variablesAfterWrites();
     connection
       .follow(this.#request.body.query, variables, () => undefined, this.#stopped.signal, {
@@ -74,6 +76,7 @@ export class ServerWatch {
         waiting: (error) => this.#reportOffline(error),
         lost: (refusal) => {
           if (refusal?.code === 'REPLICA_BEHIND' && ++this.#timesBehind === mostTimesBehind) this.#giveUpToken();
+          this.#noteToken(undefined);
           this.#listener.interrupted?.();
           this.#reportOffline(refusal);
         },
@@ -108,6 +111,13 @@ export class ServerWatch {
     this.#hasReported = true;
     if (this.#request.kind === 'query') this.#change(patch ?? patchBetween(this.#last, whole), extensions);
     else this.#listener.next(resultFrom('server', message));
+    this.#noteToken(this.#lastToken);
+  }
+
+  #noteToken(token: string | undefined): void {
+    if (this.#stopped.signal.aborted) return;
+    this.#link.watchTokens.set(this, token);
+    this.#link.checkWaiters();
   }
 
   #change(patch: Patch, extensions: object): void {

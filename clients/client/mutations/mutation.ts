@@ -28,7 +28,7 @@ import {
   transition,
 } from './transitions.ts';
 import { Place, plainBodyOf, sendDirect, sendFromMemory, unstorable, unstoredBodyOf } from './unqueued.ts';
-import { eventOf, showMilliseconds, untilShown, whilePatient } from './verdict.ts';
+import { eventOf, showMilliseconds, untilShown, untilShownByServer, whilePatient } from './verdict.ts';
 
 /** What all mutations of one user share. */
 export interface MutationHost extends MutationsOptions {
@@ -290,7 +290,7 @@ export class Mutation {
   }
 
   async #show(result: Result, needsStorage: boolean): Promise<MutationEvent> {
-    const { link, device } = this.#host;
+    const { device } = this.#host;
     const { replaced } = this.#call;
     const token = tokenIn(result);
     if (token === undefined) return finished;
@@ -299,7 +299,7 @@ export class Mutation {
     if (needsStorage) {
       await dismissed;
       await untilShown(this.#device.session, token);
-    } else await link.connection.shown(token, timeoutSignal(showMilliseconds));
+    } else await untilShownByServer(this.#host, token);
     return finished;
   }
 

@@ -13,7 +13,7 @@ import { StorageError } from '../../storage/storage.ts';
 import { resultFrom, tokenIn } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
-import { askServer, isOnline, whileOnline } from '../link/server-operations.ts';
+import { askServer, isOnline, seemsOnline, whileOnline } from '../link/server-operations.ts';
 import { type OperationQueue, queueNameOf } from '../queue/operation-queue.ts';
 import { neverSynced, withSchemaHint } from '../rows/shown-state.ts';
 import { type Call, keysOf } from './draft.ts';
@@ -112,9 +112,10 @@ export async function sendDirect(link: OnlineLink, body: object, call: Call, tri
  * @param cause why the storage is unusable @throws {StorageError} the device is offline, and nothing was sent
  */
 export async function sendFromMemory(link: OnlineLink, body: object, call: Call, cause: unknown): Promise<Result> {
-  // The status notices a lost network only later. Without the probe, a user who has just gone offline would be told
-  // that the outcome is unknown, and could not safely try again.
-  if (!(await isOnline(link)) || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
+  // A failed attempt may have arrived, so its user could not safely try again. A doubtful line therefore gets a probe
+  // first, which a working line is spared because it costs a round trip.
+  const isReachable = seemsOnline(link) || (await isOnline(link));
+  if (!isReachable || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
   const idempotencyKey = idempotencyKeyOf(keysOf(call));
   const keyed = (json: object) => ({ ...json, extensions: { ...Reflect.get(json, 'extensions'), idempotencyKey } });
   let attempts = 0;
@@ -152,7 +153,10 @@ function isUndecided(fence: Result): boolean {
   return refusal?.isTemporary || isProvisional(refusal ?? tokenIn(fence));
 }
 
-/** @param isOpen whether an answer settles nothing @returns undefined if the outcome is still open after some seconds */
+/**
+ * @param isOpen whether an answer settles nothing
+ * @returns undefined if the outcome is still open after some seconds
+ */
 async function untilAnswered(
   link: OnlineLink,
   body: object,
