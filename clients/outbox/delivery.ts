@@ -96,7 +96,7 @@ export class Delivery {
   /** Whether an attempt may be on its way. Only a late request has a single sender, which can rule that out. */
   #isInDoubt: boolean;
   #sendsSeen = true;
-  /** Until this time, no attempt at the write can have gone unanswered: none has failed, and no other tab has sent one. */
+  /** Until this time, no attempt can have gone unanswered: none has failed, and no other tab has sent one. */
   #aloneUntil: number;
 
   constructor(write: OutboxWrite, late: LateRequest | undefined, options: DeliveryOptions) {

@@ -2,9 +2,15 @@
  * W36. Only the log decides which request has used a key. A replica that is cut off takes a fence into its journal,
  * although another replica may have committed an attempt, or may yet commit one. The token of its answer shows that.
  */
-import { decodeToken } from '../../replica/names/causality-token.ts';
+import { textOfBase64Url } from '../../common/utf8.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { tokenOfTakenKey } from './transitions.ts';
+
+/**
+ * In a token, `origin:number` follows the format, the log, the position and its mark. The adapters ship without
+ * replica/names/causality-token.ts, which defines that.
+ */
+const namesJournaled = /^(\S+ ){4}\S+:/;
 
 /**
  * Whether the answer to a fence may still be overturned, so that the fence must be sent again.
@@ -12,14 +18,10 @@ import { tokenOfTakenKey } from './transitions.ts';
  */
 export function isProvisional(answer: string | RequestError | undefined): boolean {
   const token = answer instanceof RequestError ? tokenOfTakenKey(answer) : answer;
-  try {
-    return decodeToken(token ?? '', 'token').journaled.size > 0;
-  } catch {
-    // An answer without a readable token would be the same at each repetition, so it has to stand.
-    return false;
-  }
+  const [untagged = ''] = token?.split('.') ?? [];
+  return namesJournaled.test(textOfBase64Url(untagged));
 }
 
-const problem = 'the server is cut off from its site, and cannot tell yet whether an earlier attempt has counted';
+const problem = 'the server is cut off, so an earlier attempt may have counted';
 
 export const undecidedFence = (): RequestError => new RequestError(temporaryErrors('STORE_UNAVAILABLE', problem));
