@@ -11,6 +11,7 @@ import { Device, type DeviceOptions } from './device.ts';
 import type { Destination, Line } from './network/line.ts';
 import { Network } from './network/network.ts';
 import { HttpProxy, type ProxyBehaviour } from './network/proxy.ts';
+import { abandonSockets } from './network/socket.ts';
 import { Browser } from './platform/browser.ts';
 import { takeOverNode } from './platform/node.ts';
 import { Page } from './platform/page.ts';
@@ -176,6 +177,7 @@ export class World implements Surroundings, AsyncDisposable {
     // Work that is under way must not find Node's real timers and sockets.
     await this.pass(0);
     this.#time.stop();
+    abandonSockets();
     this.replacements[Symbol.dispose]();
   }
 }

@@ -1,4 +1,5 @@
 /** One end of a simulated TCP connection, with what Node's HTTP and `ws` ask of a socket. */
+import { createRequire } from 'node:module';
 import { Duplex } from 'node:stream';
 import type { Process } from '../../simulation/process.ts';
 
@@ -6,6 +7,18 @@ export type Packet = Buffer | 'open' | 'end' | 'ECONNRESET' | 'ECONNREFUSED';
 
 /** A writer waits once it is so far ahead of its reader. */
 const windowBytes = 128 * 1_024;
+
+const openSockets = new Set<Socket>();
+
+/**
+ * Node holds the HTTP parser of a socket until that closes, and with it the socket's whole world. To close the sockets
+ * would run the code of a world that has ended, so they only lose their parsers.
+ */
+export function abandonSockets(): void {
+  const { freeParser } = createRequire(import.meta.url)('node:_http_common');
+  for (const socket of openSockets) freeParser(Reflect.get(socket, 'parser'), null, socket);
+  openSockets.clear();
+}
 
 export class Socket extends Duplex {
   readonly remoteAddress = '127.0.0.1';
@@ -29,6 +42,8 @@ export class Socket extends Duplex {
     this.#send = (packet) => this.process?.isAlive !== false && send(packet);
     this.#acknowledge = acknowledge;
     this.on('error', () => {});
+    this.on('close', () => openSockets.delete(this));
+    openSockets.add(this);
   }
 
   get isGone(): boolean {
