@@ -1,41 +1,16 @@
 /** Tabs of a real browser that share one store in IndexedDB. */
 import type { Page } from 'playwright-core';
-import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { beginToClose, openBrowser } from '../../browser/browser.ts';
-import { servePage } from '../../browser/bundled-page.ts';
-import { openServer } from '../../servers/tideline.ts';
-import { asAdmin, type Member } from '../adapters/members.ts';
-import { addBoard, boardsSite, linkTo, newMember, votesAt } from './site.ts';
+import { expect, it } from 'vitest';
+import { beginToClose } from '../../browser/browser.ts';
+import { asAdmin } from '../adapters/members.ts';
+import { openBrowserTabs } from './browser-tabs.ts';
+import { votesAt } from './site.ts';
 import { vote } from './site-app.ts';
 import type { App } from './tabs-page.ts';
 
 declare const app: App;
 
-const served = await servePage('test/clients/device/tabs-page.ts');
-const server = await openServer({ ...boardsSite, CORS_ORIGINS: served.url });
-const link = await linkTo(server);
-const browser = await openBrowser();
-afterAll(async () => {
-  for (const opened of [browser, link, server, served]) await opened[Symbol.asyncDispose]();
-});
-
-let ann: Member;
-let card: string;
-beforeEach(async () => {
-  link.heal();
-  ann = await newMember('ann');
-  ({ card } = await addBoard(server, ann));
-});
-
-async function openTab(): Promise<Page> {
-  const page = await browser.context.newPage();
-  const errors: Error[] = [];
-  page.on('pageerror', (error) => errors.push(error));
-  onTestFinished(() => page.close().then(() => expect(errors).toEqual([])));
-  const url = `http://127.0.0.1:${link.port}/graphql`;
-  await page.goto(`${served.url}/?${new URLSearchParams({ url, token: ann.token, card })}`);
-  return page;
-}
+const { server, link, browser, present, openTab } = await openBrowserTabs();
 
 const synced = (page: Page) => page.evaluate(() => app.client.synced());
 const shownIn = (page: Page) => expect.poll(() => page.evaluate(() => app.shown));
@@ -68,13 +43,13 @@ it('shows and sends the write of a killed tab, after a restart of the browser', 
   await synced(page);
 
   await shownIn(page).toEqual([1]);
-  expect(await votesAt(server, card)).toBe(1);
+  expect(await votesAt(server, present.card)).toBe(1);
 });
 
 it('V6: shows the same in two tabs, offline too', async () => {
   const tabs = [await syncedTab(), await syncedTab()] as const;
   const bothShow = (...votes: number[]) => Promise.all(tabs.map((tab) => shownIn(tab).toEqual(votes)));
-  await asAdmin(server, vote, { card });
+  await asAdmin(server, vote, { card: present.card });
   await bothShow(0, 1);
   link.cut();
 
@@ -99,8 +74,8 @@ it.for(['older', 'newer'])('V6: syncs and sends in the other tab when the %s one
 
   await kill(killed);
   link.heal();
-  await expect.poll(() => votesAt(server, card)).toBe(1);
-  await asAdmin(server, vote, { card, weight: 2 });
+  await expect.poll(() => votesAt(server, present.card)).toBe(1);
+  await asAdmin(server, vote, { card: present.card, weight: 2 });
 
   await shownIn(left).toEqual([0, 1, 3]);
 });
@@ -113,5 +88,5 @@ it('W37: shows and sends the mutation that a closing tab has stored', async () =
   await closing.close();
 
   await shownIn(staying).toEqual([0, 1]);
-  await expect.poll(() => votesAt(server, card)).toBe(1);
+  await expect.poll(() => votesAt(server, present.card)).toBe(1);
 });

@@ -1,43 +1,16 @@
 /** Real IndexedDB that is blocked, full or stuck. The app must work online all the same. */
 import type { Page } from 'playwright-core';
-import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { type Browser, openBrowser } from '../../../browser/browser.ts';
-import { servePage } from '../../../browser/bundled-page.ts';
-import { openServer } from '../../../servers/tideline.ts';
-import { asAdmin, type Member } from '../../adapters/members.ts';
-import { addBoard, boardsSite, linkTo, newMember, votesAt } from '../site.ts';
+import { expect, it } from 'vitest';
+import { asAdmin } from '../../adapters/members.ts';
+import { openBrowserTabs } from '../browser-tabs.ts';
+import { votesAt } from '../site.ts';
 import { vote } from '../site-app.ts';
 import type { App } from '../tabs-page.ts';
 
 declare const app: App;
 declare let release: () => void;
 
-const served = await servePage('test/clients/device/tabs-page.ts');
-const server = await openServer({ ...boardsSite, CORS_ORIGINS: served.url });
-const link = await linkTo(server);
-const browser = await openBrowser();
-afterAll(async () => {
-  for (const opened of [browser, link, server, served]) await opened[Symbol.asyncDispose]();
-});
-
-let ann: Member;
-let card: string;
-beforeEach(async () => {
-  link.heal();
-  ann = await newMember('ann');
-  ({ card } = await addBoard(server, ann));
-});
-
-async function openTab(prepare?: (page: Page) => Promise<unknown>, { context }: Browser = browser): Promise<Page> {
-  const page = await context.newPage();
-  const errors: Error[] = [];
-  page.on('pageerror', (error) => errors.push(error));
-  onTestFinished(() => page.close().then(() => expect(errors).toEqual([])));
-  await prepare?.(page);
-  const url = `http://127.0.0.1:${link.port}/graphql`;
-  await page.goto(`${served.url}/?${new URLSearchParams({ url, token: ann.token, card })}`);
-  return page;
-}
+const { served, server, link, browser, present, openTab } = await openBrowserTabs();
 
 const polled = <Value>(page: Page, read: () => Value) => expect.poll(() => page.evaluate(read), { timeout: 30_000 });
 const votesIn = (page: Page) => polled(page, () => app.shown.at(-1));
@@ -45,8 +18,8 @@ const storageIn = (page: Page) =>
   polled(page, () => [app.client.status.get().storage, app.client.status.get().error?.code]);
 
 async function expectToWorkOnline(page: Page): Promise<void> {
-  const before = Number(await votesAt(server, card));
-  await asAdmin(server, vote, { card });
+  const before = Number(await votesAt(server, present.card));
+  await asAdmin(server, vote, { card: present.card });
   await votesIn(page).toBe(before + 1);
 
   expect(await page.evaluate(() => app.vote(10))).toMatchObject({
@@ -59,12 +32,12 @@ async function expectToWorkOnline(page: Page): Promise<void> {
 
   await votesIn(page).toBe(before + 11);
   await storageIn(page).toEqual(['unavailable', 'STORAGE_FAILED']);
-  expect(await votesAt(server, card)).toBe(before + 11);
+  expect(await votesAt(server, present.card)).toBe(before + 11);
 }
 
 async function expectToResume(page: Page): Promise<void> {
   await storageIn(page).toEqual(['ready', undefined]);
-  const before = Number(await votesAt(server, card));
+  const before = Number(await votesAt(server, present.card));
   link.cut();
   expect(await page.evaluate(() => app.vote(100))).not.toHaveProperty('errors');
   await page.reload();
@@ -92,7 +65,7 @@ it('works online with blocked site data, and fails a mutation offline', async ()
   });
   link.heal();
   await page.evaluate(() => app.client.synced());
-  expect(await votesAt(server, card)).toBe(11);
+  expect(await votesAt(server, present.card)).toBe(11);
 });
 
 it('works online with a full quota, and resumes when there is room', async () => {
@@ -130,7 +103,7 @@ it('works online while another tab is stuck in a write, in an open tab and in a 
           keepBusy();
         };
       }),
-    `tideline ${card}`,
+    `tideline ${present.card}`,
   );
 
   await expectToWorkOnline(open);
