@@ -25,7 +25,15 @@ import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import { newKey } from './random.ts';
 import { Reachability } from './reachability.ts';
-import { BlockedError, finalErrors, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
+import {
+  BlockedError,
+  finalErrors,
+  isServerFault,
+  notSignedIn,
+  RequestError,
+  raise,
+  tokenOfError,
+} from './request-error.ts';
 import { RateLimit, Refusals } from './retry-after.ts';
 import { anySignal, throwIfAborted, timeoutSignal } from './signals.ts';
 import { type SyncStatus, statusOf } from './status.ts';
@@ -68,6 +76,8 @@ export interface RequestOptions
   readonly member?: string;
   /** Each attempt waits for it. It returns the causality token, in the place of `token`. */
   readonly ready?: () => Promise<string | undefined>;
+  /** Gets the causality token of each answer or refusal. What it throws takes the place of that. */
+  readonly checkToken?: ((token: string | undefined) => void) | undefined;
   /** Is told of each attempt that was sent and failed, unless that ends the request. It may throw to end it. */
   readonly failed?: (error: unknown, attempt: number) => void;
 }
@@ -242,7 +252,9 @@ export class BaseConnection {
           isSent = true;
           const expectation = { stalls, isPrompt, mostMilliseconds };
           const request = { url, body, accessToken, headers, signal, member, expectation };
-          return await this.#endpoint.exchange<Data>({ ...request, failsAlone: options.failsAlone });
+          const answer = this.#endpoint.exchange<Data>({ ...request, failsAlone: options.failsAlone });
+          await answer.then(({ token }) => token, tokenOfError).then(options.checkToken);
+          return await answer;
         }
       } catch (error) {
         throwIfAborted(signal);

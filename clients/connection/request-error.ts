@@ -63,6 +63,12 @@ export const notReached = (url: Address, problem: string): BlockedError =>
     ),
   );
 
+/** For a key that is taken, it names a version that has the other request. Released servers name none. */
+export function tokenOfError(error: unknown): string | undefined {
+  const token = error instanceof RequestError && error.errors[0]?.extensions?.token;
+  return typeof token === 'string' ? token : undefined;
+}
+
 /** Whether the server failed at this request. A custom resolver that throws does so each time. */
 export const isServerFault = ({ code }: RequestError): boolean => code === 'INTERNAL_SERVER_ERROR';
 

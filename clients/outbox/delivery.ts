@@ -15,7 +15,7 @@ import { BlockedError, isServerFault, RequestError, raise, temporaryErrors } fro
 import { anySignal, throwIfAborted } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import { nobody } from '../connection/users.ts';
-import { isProvisional, undecidedFence } from './fence.ts';
+import { requireLogged } from './fence.ts';
 import {
   type Causality,
   idempotencyKeyOf,
@@ -135,23 +135,18 @@ export class Delivery {
   /** @param otherwise stands if the server takes no fence from this user */
   async #fence(otherwise: Verdict): Promise<'fenced' | Verdict | undefined> {
     const { request, collection } = this.#write;
+    // The refusal of an only attempt needs no log, so it does not hold up the outbox while a replica is cut off.
+    const isAlone = performance.now() < this.#aloneUntil;
     const answer = await this.#post(
       isOperation(request) ? operationRequest({ query: fenceDocument }) : pushRequest(collection, { rows: [emptyRow] }),
+      isAlone ? undefined : requireLogged,
     );
-    if (this.#leavesOpen(answer)) return { kind: 'deferred', deferral: 'unavailable', error: undecidedFence() };
     if (answer instanceof RequestError) {
       const refusal = { kind: 'refused', error: answer } as const;
       if (isKeyTaken(answer)) return verdictOnTakenKey(answer);
       return mayHaveCounted(refusal) ? refusal : otherwise;
     }
     return answer?.kind === 'deferred' ? { ...answer, deferral: 'unanswered' } : answer && 'fenced';
-  }
-
-  /** The refusal of an only attempt needs no log, so it does not hold up the outbox while a replica is cut off. */
-  #leavesOpen(fence: Verdict | RequestError | undefined): boolean {
-    if (performance.now() < this.#aloneUntil) return false;
-    if (fence instanceof RequestError) return isProvisional(fence);
-    return fence?.kind === 'accepted' && isProvisional(fence.token);
   }
 
   /** W53. A control is a mutation too, so a site that takes only queries refuses nothing. */
@@ -165,7 +160,10 @@ export class Delivery {
   }
 
   /** @returns a final error of the server as it is; undefined if the turn is over */
-  async #post(request: WriteRequest): Promise<Verdict | RequestError | undefined> {
+  async #post(
+    request: WriteRequest,
+    checkToken?: RequestOptions['checkToken'],
+  ): Promise<Verdict | RequestError | undefined> {
     const { path, member, causality, mayRepeat } = request;
     const [options, late, generation] = [this.#options, this.#late, this.#generation];
     const { connection, clock } = options;
@@ -238,6 +236,7 @@ export class Delivery {
       const { token, data: answer } = await connection.post(path, json, {
         ...keyed,
         member,
+        checkToken,
         isPrompt: options.isPrompt,
         failsAlone: () => blockage?.isSuspected === true,
         user,

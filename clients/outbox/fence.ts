@@ -4,7 +4,6 @@
  */
 import { textOfBase64Url } from '../../common/utf8.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
-import { tokenOfTakenKey } from './transitions.ts';
 
 /**
  * In a token, `origin:number` follows the format, the log, the position and its mark. The adapters ship without
@@ -12,16 +11,14 @@ import { tokenOfTakenKey } from './transitions.ts';
  */
 const namesJournaled = /^(\S+ ){4}\S+:/;
 
-/**
- * Whether the answer to a fence may still be overturned, so that the fence must be sent again.
- * @param answer the token of a fence that was taken, or its refusal
- */
-export function isProvisional(answer: string | RequestError | undefined): boolean {
-  const token = answer instanceof RequestError ? tokenOfTakenKey(answer) : answer;
-  const [untagged = ''] = token?.split('.') ?? [];
-  return namesJournaled.test(textOfBase64Url(untagged));
-}
-
 const problem = 'the server is cut off, so an earlier attempt may have counted';
 
-export const undecidedFence = (): RequestError => new RequestError(temporaryErrors('STORE_UNAVAILABLE', problem));
+/**
+ * Pass it as `checkToken` with a fence. Its error is temporary, so the fence is sent again.
+ * @throws {RequestError} the log may overturn the answer that has this token
+ */
+export function requireLogged(token = ''): void {
+  const [untagged = ''] = token.split('.');
+  if (namesJournaled.test(textOfBase64Url(untagged)))
+    throw new RequestError(temporaryErrors('STORE_UNAVAILABLE', problem));
+}

@@ -11,7 +11,14 @@
  * W17. A write that this replica cannot take now lets others pass, and keeps its key.
  */
 import { erasureIn, unlessErased } from '../connection/refused-writes.ts';
-import { BlockedError, finalErrors, isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
+import {
+  BlockedError,
+  finalErrors,
+  isServerFault,
+  notSignedIn,
+  RequestError,
+  tokenOfError,
+} from '../connection/request-error.ts';
 import { type Deferral, isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 
 export type Verdict =
@@ -100,16 +107,10 @@ export function cancelled(write: OutboxWrite): OutboxWrite {
   return isUntried(write) ? asCancelled(write) : { ...write, isCancelling: true };
 }
 
-/** Names a version that has the request which has used the key. Released servers name none. */
-export function tokenOfTakenKey({ errors }: RequestError): string | undefined {
-  const token = errors[0]?.extensions?.token;
-  return typeof token === 'string' ? token : undefined;
-}
-
 /** W36. A fence has found that the write has counted. */
 export const verdictOnTakenKey = (error: RequestError): Verdict => ({
   kind: 'accepted',
-  token: tokenOfTakenKey(error),
+  token: tokenOfError(error),
 });
 
 /** @param refusal of the fence of a cancelled operation. If it leaves the outcome open, the operation goes on. */

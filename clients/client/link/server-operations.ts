@@ -91,13 +91,14 @@ export async function askServer(
   link: OnlineLink,
   body: object,
   headers?: RequestOptions['headers'],
+  checkToken?: RequestOptions['checkToken'],
 ): Promise<Result | undefined> {
   const { connection, user, token } = link;
   const ended = new AbortController();
   void untilOffline(link, ended.signal).then(() => ended.abort());
   try {
     const signal = anySignal([link.signal, ended.signal]);
-    const options = { user, signal, token, member: 'data', waiting: raise, headers };
+    const options = { user, signal, token, member: 'data', waiting: raise, headers, checkToken };
     const answer = await connection.post('', body, { ...options, failed: afterSecondAttempt });
     link.device?.contacted(answer.token);
     return resultFrom('server', answer.data);

@@ -5,7 +5,7 @@ import { pause } from '../../connection/pause.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { bodyOf } from '../../outbox/delivery.ts';
-import { isProvisional } from '../../outbox/fence.ts';
+import { requireLogged } from '../../outbox/fence.ts';
 import { Outbox } from '../../outbox/outbox.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import { isKeyTaken } from '../../outbox/transitions.ts';
@@ -133,40 +133,32 @@ export async function sendFromMemory(link: OnlineLink, body: object, call: Call,
   // 2. The server refuses the second attempt, which leaves the key unused.
   // 3. The reason for the refusal goes away, and the first attempt arrives.
   // So a fence, which is an empty mutation, uses the key up first (W36).
-  const fence = await untilAnswered(link, keyed({ query: fenceDocument }), call, isUndecided);
+  const fence = await untilAnswered(link, keyed({ query: fenceDocument }), call, true);
   if (fence === undefined) return lostAnswer;
-  const refusal = refusalIn(fence);
-  if (refusal === undefined) return result;
+  if (fence.errors === undefined) return result;
   // A fence that is turned away, as for an expired token, says nothing about the earlier attempts.
-  if (!isKeyTaken(refusal)) return lostAnswer;
+  if (!isKeyTaken(new RequestError(fence.errors))) return lostAnswer;
   // An attempt has been committed. A replica that lacks it may refuse the repetition, which is then no verdict.
   const repeated = await send();
   return repeated && tokenIn(repeated) !== undefined ? repeated : lostAnswer;
 }
 
-const refusalIn = ({ errors }: Result): RequestError | undefined => errors && new RequestError(errors);
-
-const isUnknown = (result: Result): boolean => refusalIn(result)?.code === 'OUTCOME_UNKNOWN';
-
-function isUndecided(fence: Result): boolean {
-  const refusal = refusalIn(fence);
-  return refusal?.isTemporary || isProvisional(refusal ?? tokenIn(fence));
-}
-
 /**
- * @param isOpen whether an answer settles nothing
+ * @param isFence whether only an answer that the log confirms will do
  * @returns undefined if the outcome is still open after some seconds
  */
 async function untilAnswered(
   link: OnlineLink,
   body: object,
   { request }: Call,
-  isOpen = isUnknown,
+  isFence?: true,
 ): Promise<Result | undefined> {
   let deadline: number | undefined;
   for (let round = 0; !link.signal.aborted; round += 1) {
-    const result = await askServer(link, body, request.headers);
-    if (result !== undefined && !isOpen(result)) return result;
+    const result = await askServer(link, body, request.headers, isFence && requireLogged);
+    const { code, retry } = result?.errors?.[0]?.extensions ?? {};
+    const isOpen = isFence ? retry === 'same' : code === 'OUTCOME_UNKNOWN';
+    if (result !== undefined && !isOpen) return result;
     deadline ??= performance.now() + repeatMilliseconds;
     if (performance.now() >= deadline) break;
     await pause(Math.min(round, 3), link.signal);

@@ -12,9 +12,8 @@
 import { fenceDocument } from '../../../common/fence-document.ts';
 import { ignore } from '../../../common/ignore.ts';
 import { Lock } from '../../connection/lock.ts';
-import { pause } from '../../connection/pause.ts';
 import { RequestError } from '../../connection/request-error.ts';
-import { isProvisional, undecidedFence } from '../../outbox/fence.ts';
+import { requireLogged } from '../../outbox/fence.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import { afterFence, isCancelled } from '../../outbox/transitions.ts';
 import type { WriteChanges } from '../../outbox/write-store.ts';
@@ -59,42 +58,28 @@ export class Cancellations {
   }
 
   async #fence(key: string): Promise<void> {
-    const { store, user } = this.#queue;
-    for (let round = 0; !this.#signal.aborted; round += 1) {
-      const write = store.writes.get(key);
-      // Each change of the record asks for a fence, and an earlier one may have settled it.
-      if (!needsFence(write) || (await this.#tryFence(write))) return;
-      this.#queue.waiting(user, undecidedFence());
-      await pause(round, this.#signal);
-      // The sync may settle the operation meanwhile, and then no answer would end the report.
-      if (!needsFence(store.writes.get(key))) this.#queue.waiting(user, undefined);
-    }
-  }
-
-  /** @returns false if the fence must be sent again */
-  async #tryFence(write: OutboxWrite): Promise<boolean> {
     const { outbox, store, user } = this.#queue;
-    const { key } = write;
+    const write = store.writes.get(key);
+    // Each change of the record asks for a fence, and an earlier one may have settled it.
+    if (!needsFence(write)) return;
     const options = {
       user,
       signal: this.#signal,
       isPrompt: true,
+      checkToken: requireLogged,
       idempotencyKey: idempotencyKeyOf(write),
       idempotencySince: () => write.since,
       waiting: (error: RequestError) => this.#queue.waiting(user, error),
     };
     let refusal: RequestError | undefined;
     try {
-      const { token } = await outbox.connection.request(fenceDocument, {}, options);
-      if (isProvisional(token)) return false;
+      await outbox.connection.request(fenceDocument, {}, options);
     } catch (error) {
-      if (!(error instanceof RequestError)) return true;
-      if (isProvisional(error)) return false;
+      if (!(error instanceof RequestError)) return;
       refusal = error;
     }
     this.#queue.waiting(user, undefined);
     const settle = (writes: readonly OutboxWrite[]) => new Map(writes.map((one) => [key, afterFence(one, refusal)]));
     await store.update([key], settle);
-    return true;
   }
 }
