@@ -19,11 +19,13 @@ type HookPromise = Promise<HookResult> & { readonly status: string };
 /** Apollo's `InternalQueryReference`. */
 interface Reference {
   readonly observable: ObservableQuery;
+  readonly listeners: ReadonlySet<unknown>;
   result: HookResult;
   promise: HookPromise;
   resolve(result: HookResult): void;
   createPendingPromise(): HookPromise;
   deliver(promise: HookPromise): void;
+  listen(listener: unknown): () => void;
 }
 
 interface SuspenseCache {
@@ -57,6 +59,26 @@ function isAnswer({ data, loading, partial, error, errors }: HookResult, { optio
   if (loading) return false;
   if (data && !partial) return true;
   return options.errorPolicy === 'all' && Boolean(error ?? errors);
+}
+
+/**
+ * The device may answer between a hook's first render and the effect in which it begins to listen. Apollo loses such an
+ * answer, unless its references have a queue, as in the later releases of version 4.
+ */
+function keepEarlyAnswer(reference: Reference): void {
+  if ('queue' in reference) return;
+  const deliver = reference.deliver.bind(reference);
+  const listen = reference.listen.bind(reference);
+  let isUnheard = false;
+  reference.deliver = (promise) => {
+    isUnheard = reference.listeners.size === 0;
+    deliver(promise);
+  };
+  reference.listen = (listener) => {
+    const stop = listen(listener);
+    if (isUnheard) reference.deliver(reference.promise);
+    return stop;
+  };
 }
 
 export class SuspendingHooks {
@@ -96,7 +118,9 @@ export class SuspendingHooks {
   /** A reference of an unknown shape is left as it is, so that a later Apollo keeps working. */
   #note(reference: Reference | undefined): void {
     if (typeof reference?.createPendingPromise !== 'function' || typeof reference.deliver !== 'function') return;
+    if (this.#referencesByObservable.has(reference.observable)) return;
     this.#referencesByObservable.set(reference.observable, reference);
+    keepEarlyAnswer(reference);
   }
 
   /** The first suspending hook makes the cache of the references. */

@@ -26,6 +26,10 @@ for (const [version, name] of Object.entries(packages)) {
       'loses the error of a refetch with the next write': storyOf(
         'mount loud network-only, cut, refetch loud, own vote 10',
       ),
+      'gives a suspending hook the answer that comes before its first effect': storyOf(
+        `mount suspending cache-first, mount quoted cache-first, unmount suspending, other add 11,
+        mount suspending cache-and-network`,
+      ),
       'W61: views that come back': returningStory('cache-first'),
       ...(version !== '4.0' && troubleStories('cache-first')),
     },
