@@ -33,6 +33,30 @@ export async function databaseNames(): Promise<readonly string[]> {
   return all.flatMap(({ name }) => (name?.startsWith(namePrefix) ? [name.slice(namePrefix.length)] : []));
 }
 
+/** Requests that are blocked wait in the browser's queue, so there are only a few. */
+const reopenings = { count: 4, firstMilliseconds: 2_000 };
+
+/** Safari may never answer a request to open a database, but answers a later one. The first answer wins. */
+function firstAnswerTo(open: () => Promise<IDBPDatabase>): Promise<IDBPDatabase> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const first: Promise<IDBPDatabase> = new Promise((resolve, reject) => {
+    const take = async (database: IDBPDatabase) => {
+      resolve(database);
+      if ((await first.catch(() => undefined)) !== database) database.close();
+    };
+    const attempt = async (round: number) => {
+      if (round < reopenings.count) timer = setTimeout(attempt, reopenings.firstMilliseconds * 2 ** round, round + 1);
+      try {
+        await take(await open());
+      } catch (error) {
+        reject(error);
+      }
+    };
+    void attempt(0);
+  });
+  return first.finally(() => clearTimeout(timer));
+}
+
 export class Database {
   readonly name: string;
   readonly #layout: Layout;
@@ -115,7 +139,7 @@ export class Database {
       this.#exists = true;
       return database;
     };
-    const connection: Promise<IDBPDatabase> = open();
+    const connection = firstAnswerTo(open);
     connection.catch(() => this.#disconnect(connection));
     this.#connection = connection;
     return connection;

@@ -1,6 +1,6 @@
 import 'fake-indexeddb/auto';
 import { deleteDB } from 'idb';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { storageOf } from '../../../clients/client/storage/user-storage.ts';
 import { nobody } from '../../../clients/connection/users.ts';
 import { WriteStore } from '../../../clients/outbox/write-store.ts';
@@ -25,6 +25,25 @@ it('IndexedDB stores no part of a change that fails', async () => {
   const storage = indexedDbStorage('atomic');
   await expect(set(storage, { a: 1, b: () => 2 })).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
   expect(await all(storage)).toEqual({});
+});
+
+it('IndexedDB opens again if the browser leaves a request unanswered, and closes the late connection', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const first = indexedDB.open('tideline other');
+  const listen = vi.spyOn(first, 'addEventListener').mockImplementation(() => undefined);
+  vi.spyOn(indexedDB, 'open').mockReturnValueOnce(first);
+  const storage = indexedDbStorage('asleep');
+
+  const stored = set(storage, { a: 1 });
+  await vi.advanceTimersToNextTimerAsync();
+  await stored;
+  const close = vi.spyOn(IDBDatabase.prototype, 'close');
+  for (const [type, listener] of listen.mock.calls) if (type === 'success') Object(listener)();
+
+  expect(await all(storage)).toEqual({ a: 1 });
+  expect(close.mock.contexts).toEqual([first.result]);
+  expect(vi.getTimerCount()).toBe(0);
 });
 
 it('W56: IndexedDB flushes a new write, and no rows', async () => {
