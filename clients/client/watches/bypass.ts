@@ -56,8 +56,10 @@ function hasDeviceReached(state: WatchState, { deviceVersion }: Context): boolea
 /** Whether the app may get a result of the device although the storage is not usable. */
 export function mayDeviceStandIn(state: WatchState, context: Context): boolean {
   if (state.device.kind === 'covers' || failureOf(state)) return true;
-  // Older rows would be a step back in time. Only the user's own writes are worth that.
-  if (state.kind === 'reconnecting') return context.hasPendingWrites || hasDeviceReached(state, context);
+  // Older rows would be a step back in time. Only the user's own writes are worth that, and a hanging storage takes no
+  // new ones. It even keeps those pending that the server has committed.
+  const mayHaveNewWrites = context.hasPendingWrites && !context.isStorageHanging;
+  if (state.kind === 'reconnecting') return mayHaveNewWrites || hasDeviceReached(state, context);
   // A watch that the device has answered so far goes on like that until the server's first answer.
   return !isLive(state) && state.screen.kind === 'shown';
 }

@@ -132,6 +132,7 @@ export interface Context {
   readonly deviceVersion: string | undefined;
   /** Set while the storage fails or hangs. */
   readonly storageErrors: Errors;
+  readonly isStorageHanging: boolean;
 }
 
 export const initialState = (isBypassed: boolean): WatchState => ({

@@ -85,7 +85,7 @@ export class RunningWatch {
   }
 
   #context(): Context {
-    const { link, device } = this.#sources;
+    const { link, device, storage } = this.#sources;
     const session = device?.session;
     return {
       policy: this.#policy,
@@ -94,6 +94,7 @@ export class RunningWatch {
       isFirstCatchUpDue: session?.catchUps.isFirstDue ?? false,
       deviceVersion: session?.shown.basedOn,
       storageErrors: storageErrorsOf(this.#sources),
+      isStorageHanging: storage.get().kind === 'hanging',
     };
   }
 

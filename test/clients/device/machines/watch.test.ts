@@ -28,6 +28,7 @@ const online: Context = {
   isFirstCatchUpDue: false,
   deviceVersion: undefined,
   storageErrors: undefined,
+  isStorageHanging: false,
 };
 
 const causality = { token: 'token' };
@@ -418,10 +419,11 @@ describe("the user's write to a query that the server answers", () => {
 
 describe('without a usable storage', () => {
   test.each([
-    [false, 'withhold storageBypassed'],
-    [true, 'show device 1'],
-  ])('older rows replace a lost answer only for pending writes (%s): %s', (hasPendingWrites, effect) => {
-    const lines = story(states.liveWithoutStorage, { hasPendingWrites }, events.serverInterrupted, answers(1, 'start'));
+    [{}, 'withhold storageBypassed'],
+    [{ hasPendingWrites: true }, 'show device 1'],
+    [{ hasPendingWrites: true, isStorageHanging: true }, 'withhold storageBypassed'],
+  ])('older rows replace a lost answer only for new writes (%j): %s', (context, effect) => {
+    const lines = story(states.liveWithoutStorage, context, events.serverInterrupted, answers(1, 'start'));
 
     expect(lines).toEqual(['reconnecting, runOnDevice', `reconnecting, ${effect}`]);
   });

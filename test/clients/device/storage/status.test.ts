@@ -151,6 +151,25 @@ describe.each(storageFaults)('a storage that %s', (fault) => {
   });
 });
 
+it.each(['hangs', 'hangs in a commit'] as const)(
+  "keeps the server's last result on screen offline while the storage %s",
+  async (fault) => {
+    await using world = await World.open();
+    const { openTab, device } = await open(world);
+    const { client, shown } = openTab();
+    await client.synced();
+    await world.settled();
+    device.disk.fail(fault);
+    for (const text of ['first', 'second']) await world.within(10_000, client.execute(addNote, { text }));
+    await world.pass(1_000);
+
+    device.goOffline();
+    await world.pass(30_000);
+
+    expect(shown.at(-1)?.texts).toEqual(['first by ann', 'of ann', 'second by ann']);
+  },
+);
+
 it('stays unavailable while a full storage takes only commits that do not grow', async () => {
   await using world = await World.open();
   const { openTab, device } = await open(world);
