@@ -74,7 +74,7 @@ function warnOfHiddenRow(path: ErrorPath): void {
   const key = path.at(-1);
   if (warnedKeys.has(key) || !isDevelopment()) return;
   warnedKeys.add(key);
-  const remedy = 'Make the field nullable, share its resolver, or give the mutation an optimistic response';
+  const remedy = 'Make the field nullable, share its resolver, or add the row by an optimistic update';
   console.warn(`Tideline: a new row shows only once the server has given its non-null field ${key}. ${remedy}.`);
 }
 
