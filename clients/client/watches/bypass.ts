@@ -10,6 +10,7 @@ import { isBehind } from '../seen/token-order.ts';
 import { showServerAnswer } from './query-results.ts';
 import {
   answerOf,
+  type Cause,
   type Context,
   type EventOf,
   enter,
@@ -62,6 +63,15 @@ export function mayDeviceStandIn(state: WatchState, context: Context): boolean {
   if (state.kind === 'reconnecting') return mayHaveNewWrites || hasDeviceReached(state, context);
   // A watch that the device has answered so far goes on like that until the server's first answer.
   return !isLive(state) && state.screen.kind === 'shown';
+}
+
+/**
+ * Whether a query ignores a change of the rows, because the server is about to answer. Such a change takes a mutation
+ * that the storage has refused off the device, perhaps before the sync has brought its effect.
+ */
+export function awaitsServer({ kind, storage }: WatchState, cause: Cause, { isConnected, policy }: Context): boolean {
+  const isAsking = kind === 'askingServer' && isConnected;
+  return isAsking && storage === 'bypassed' && cause === 'sync' && !policy.isSubscription;
 }
 
 /** The server goes on answering until the device has all that the server has shown. */

@@ -25,7 +25,7 @@
  */
 import { resultFrom } from '../api/requests.ts';
 import { step } from '../machines/machine.ts';
-import { bypass, fallBackOnDevice, finishRecovery, mayDeviceStandIn, recover } from './bypass.ts';
+import { awaitsServer, bypass, fallBackOnDevice, finishRecovery, mayDeviceStandIn, recover } from './bypass.ts';
 import { chooseResult, endHold, showServerAnswer } from './query-results.ts';
 import { releaseHeld, show, showIfChanged } from './screen.ts';
 import {
@@ -98,8 +98,10 @@ const askServer = (state: WatchState): WatchStep => step(enter(state, { kind: 'a
 
 function deviceEvent(state: WatchState, event: DeviceEvent, context: Context): WatchStep {
   if (state.device.kind === 'off') return step(state);
-  if (event.kind === 'deviceAnswered') return deviceAnswered(state, event, context);
-  return event.kind === 'deviceLacks' ? deviceLacks(state, event, context) : deviceScanning(state, context);
+  if (event.kind === 'deviceScanning') return deviceScanning(state, context);
+  if (awaitsServer(state, event.cause, context))
+    return withhold({ ...state, device: { kind: 'running' } }, 'storageBypassed');
+  return event.kind === 'deviceLacks' ? deviceLacks(state, event, context) : deviceAnswered(state, event, context);
 }
 
 const covers = { kind: 'covers' } as const;

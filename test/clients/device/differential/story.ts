@@ -199,6 +199,9 @@ export const troubleStories = (policy: string): Record<string, Step[]> => ({
   'W66: a field that was never loaded': neverLoadedStory(policy),
   'V87: a view that was left without a value of the server': leftIncompleteStory(policy),
   'a storage that becomes full': failingStorageStory('full', policy),
+  'a write for which a full storage drops a visited query': storyOf(
+    `mount loud ${policy}, unmount loud, mount list ${policy}, storage full, own add 11`,
+  ),
   'a storage that begins to hang': failingStorageStory('hanging', policy),
   'a storage that is blocked from the start': missingStorageStory('blocked', policy),
   'a storage that hangs from the start': missingStorageStory('hanging', policy),

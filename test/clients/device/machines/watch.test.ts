@@ -195,8 +195,8 @@ testEachPair({
       storageBypassed: same(states.askingServer, bypassed),
     }),
     askingWithoutStorage: only({
-      deviceAnswered: same(states.askingWithoutStorage, { screen: shown(ofDevice(3)) }, show(ofDevice(3))),
-      deviceLacks: same(states.askingWithoutStorage, { device: lacks }, withhold('noData')),
+      deviceAnswered: same(states.askingWithoutStorage, { device: running }, withhold('storageBypassed')),
+      deviceLacks: same(states.askingWithoutStorage, { device: running }, withhold('storageBypassed')),
       serverAnswered: serverAnswersAlone(bypassed),
       serverFailed: to(unreachable, { device: covers, screen: shown(ofDevice(1)), ...bypassed }),
       serverEnded: same(states.askingWithoutStorage, {}, end),
@@ -418,6 +418,19 @@ describe("the user's write to a query that the server answers", () => {
 });
 
 describe('without a usable storage', () => {
+  test.each([
+    ['sync', true, 'withhold storageBypassed'],
+    ['sync', false, 'show device 5'],
+    ['ownWrite', true, 'show device 5'],
+  ] as const)(
+    'before the first answer of the server, a change by %s (connected: %s): %s',
+    (cause, isConnected, effect) => {
+      const lines = story(states.onDevice, { isConnected }, events.storageBypassed, answers(5, cause));
+
+      expect(lines).toEqual(['askingServer, askServer', `askingServer, ${effect}`]);
+    },
+  );
+
   test.each([
     [{}, 'withhold storageBypassed'],
     [{ hasPendingWrites: true }, 'show device 1'],
