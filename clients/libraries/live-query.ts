@@ -61,7 +61,12 @@ export class LiveQuery<Sent extends Request> {
   /** Whether a page has moved with a transaction, and the device is about to answer that page. */
   get isMoving(): boolean {
     const isOnDevice = this.shown.length > 0 && this.shown.every(({ result }) => isLocal(result));
-    return isOnDevice && this.pages.some(({ isPending }) => isPending);
+    return isOnDevice && this.awaitsPage;
+  }
+
+  /** Whether a page has yet to be answered. Until then, `shown` stays as it is. */
+  get awaitsPage(): boolean {
+    return this.pages.some(({ isPending }) => isPending);
   }
 
   start(request: Sent): void {
@@ -127,7 +132,7 @@ export class LiveQuery<Sent extends Request> {
 
   /** Takes the results of the pages once all have one. @returns whether `shown` has changed */
   advance(): boolean {
-    if (!this.#hasNews() || this.pages.some(({ isPending }) => isPending)) return false;
+    if (!this.#hasNews() || this.awaitsPage) return false;
     this.formerFirst = this.shown[0];
     const parts = [this.#first, ...this.#later];
     const shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : this.#growing.shownOf(part)));

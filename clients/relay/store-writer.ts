@@ -38,6 +38,8 @@ export class StoreWriter {
    * also cover the guess while a result of the server waits, as when the storage has failed during the mutation.
    */
   readonly #covering = new Map<Query, Query['shown']>();
+  /** The results that queries showed when an updater ran. Those of the server may lack its mutation. */
+  readonly #beforeUpdater = new WeakSet<Query['shown']>();
   #writes = 0;
 
   constructor(
@@ -83,6 +85,7 @@ export class StoreWriter {
   beforeUpdate(): (result: Result) => void {
     const earlier = new Set(this.#queries.all().map(({ shown }) => shown));
     return (result) => {
+      for (const { shown } of this.#queries.all()) this.#beforeUpdater.add(shown);
       this.rewrite(({ shown }) => !earlier.has(shown));
       if (!this.#queries.all().every(isOnDevice)) void this.#rewriteLater(result);
     };
@@ -99,7 +102,7 @@ export class StoreWriter {
 
   /** Queries share records and connections, so all behind a due query are written too. */
   #write(isDue: (query: Query) => boolean): void {
-    const queries = this.#queries.all().filter(({ loading }) => loading === 0);
+    const queries = this.#queries.all().filter((query) => query.loading === 0 && !this.#mayUndoUpdater(query));
     const first = queries.findIndex(isDue);
     const written = first < 0 ? [] : queries.slice(first);
     this.guesses.cover([]);
@@ -110,6 +113,11 @@ export class StoreWriter {
     const store = this.#environment.getStore();
     const collects = ++this.#writes % writesPerCollection === 0;
     if (collects && 'scheduleGC' in store && typeof store.scheduleGC === 'function') store.scheduleGC();
+  }
+
+  /** A new row moves each later page, which takes the server a round trip per page. The query is written after that. */
+  #mayUndoUpdater(query: Query): boolean {
+    return this.#beforeUpdater.has(query.shown) && query.awaitsPage && !isOnDevice(query);
   }
 
   #publish(queries: readonly Query[]): void {

@@ -33,6 +33,10 @@ describe('W64: optimistic updates, updaters and policies', () => {
             'W65: shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
             'W63: keeps the rows of a first page': growingStory('forward', 'store-or-network'),
             'V87: new rows with a value of the server': shoutingStory('store-or-network'),
+            'W65: keeps a new row while the later pages move at the server': storyOf(
+              `mount forward store-or-network, more forward, more forward, unmount forward, other add 12,
+              mount quoted store-or-network, cut, other add 13, mount forward store-or-network, heal, own add 14`,
+            ),
             'W66: comes back to what the store has': returningStory('store-or-network'),
             ...(alias === undefined && troubleStories('store-or-network')),
           },
