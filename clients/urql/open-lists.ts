@@ -1,11 +1,13 @@
 /** W63. Finds the lists to which Graphcache's `updates` add rows. Any other list keeps its size. */
 import type { Client } from '@urql/core';
+import type { Result } from '../client/api/types.ts';
 import { idOf, partsOf, valueAt } from '../libraries/data.ts';
+import { isUnreachable } from '../libraries/results.ts';
 import { rowsAt, type Size, sizesOf } from '../libraries/sizes.ts';
 import type { Query } from './query.ts';
 
 /** The other variable gives the read its own key, so that no mounted hook hears of a miss. */
-function cachedOf(urql: Client, { operation }: Query): unknown {
+function cachedOf(urql: Client, { operation }: Query): Result['data'] {
   const variables = { ...operation.variables, tidelineProbe: true };
   return urql.readQuery(operation.query, variables, { requestPolicy: 'cache-only' })?.data;
 }
@@ -34,4 +36,36 @@ export function keepAddedRows(urql: Client, query: Query, news: unknown, before:
     const mayBeHidden = earlier !== undefined && hasPageInfo(latest, size);
     if (cached.length > size.count || mayBeHidden) growing.add(page, size, earlier ?? latest);
   }
+}
+
+/**
+ * Finds the rows that `updates` have added while the query had no live data, as when it was unmounted. Call it before
+ * Graphcache gets a result, because the first data of a watch would replace those rows.
+ */
+export function keepCachedRows(urql: Client, query: Query): void {
+  const { operation, page, growing } = query;
+  const data = page.result?.data;
+  if (query.isComparedWithCache || page.isPending || !data) return;
+  query.isComparedWithCache = true;
+  // These lists keep their rows already, by a seam or by their larger size.
+  if (query.previous || query.next || page.resized) return;
+  const sizes = sizesOf({ document: operation.query, variables: page.request.variables });
+  const full = sizes.filter((size) => rowsAt(data, size)?.length === size.count);
+  const cached = full.length > 0 ? cachedOf(urql, query) : undefined;
+  const longer = full.filter((size) => (rowsAt(cached, size) ?? []).length > size.count);
+  // A list that had grown has forgotten its rows if a watch has failed since, so it begins anew.
+  if (longer.length > 0) growing.clear();
+  for (const size of longer) growing.add(page, size, cached);
+}
+
+/**
+ * Graphcache's data, if a list that has grown is mounted again and only the server has all its rows. The list must keep
+ * its size until the server answers, because the device's answer for a smaller size would replace those rows.
+ */
+export function cachedWhileOffline(urql: Client, query: Query): Result['data'] {
+  const { page, known, latest } = query;
+  if (query.previous || query.next || !page.resized) return undefined;
+  const showsCache = known !== undefined && latest === undefined;
+  const isOffline = page.result !== undefined && isUnreachable(page.result);
+  return showsCache && isOffline ? cachedOf(urql, query) : undefined;
 }

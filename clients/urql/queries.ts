@@ -12,7 +12,7 @@ import { afterVerdicts } from '../libraries/verdicts.ts';
 import { markBlank } from './between-users.ts';
 import { type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
-import { keepAddedRows } from './open-lists.ts';
+import { cachedWhileOffline, keepAddedRows, keepCachedRows } from './open-lists.ts';
 import { requestOf, resultOf } from './operations.ts';
 import { Query } from './query.ts';
 import { differByOffset, linkBetween, Seam } from './seam.ts';
@@ -177,8 +177,9 @@ export class Queries {
   #flush(): void {
     this.#isScheduled = false;
     this.#watchUsed();
-    for (const { page, growing, next } of this.#watched) {
-      growing.follow(next?.query.isWatched ? [page] : []);
+    for (const query of this.#watched) {
+      const { next } = query;
+      if (this.#cache === 'normalized') guarded(() => this.#followSize(query));
       if (next?.query.isWatched) next.seam?.follow();
       else next?.seam?.stop();
     }
@@ -186,6 +187,24 @@ export class Queries {
     const rank = ({ page }: Query) => Number(isLocal(page.result));
     for (const query of [...this.#watched].sort((one, other) => rank(one) - rank(other)))
       guarded(() => this.#tell(query));
+  }
+
+  /** W63. Only Graphcache's `updates` make a list grow. */
+  #followSize(query: Query): void {
+    const cached = cachedWhileOffline(this.#urql, query);
+    if (cached) {
+      this.#answerWith(query, cached);
+      return;
+    }
+    keepCachedRows(this.#urql, query);
+    query.growing.follow(query.next?.query.isWatched ? [query.page] : []);
+  }
+
+  /** Answers with the cache's data if urql is waiting, because it would otherwise get the watch's error. */
+  #answerWith(query: Query, data: Result['data']): void {
+    if (!query.isAsked || query.page.answer === undefined) return;
+    query.isAsked = false;
+    this.#publish(query, { data, extensions: { source: 'device', stale: true } });
   }
 
   /** Graphcache shows all pages of a list in the hook of any of them. */

@@ -25,6 +25,8 @@ export class Query {
   isSeen = false;
   /** V87. Whether urql's last data may have a null for a value that the device has lacked. */
   hasHole = false;
+  /** W63. Whether the first data of the present watch have been compared with Graphcache's lists. */
+  isComparedWithCache = false;
   /** Whether a suspending hook has asked for the query. */
   suspends = false;
   /** The last result with data that urql has had. */
@@ -98,6 +100,7 @@ export class Query {
     this.taken = undefined;
     this.latest = undefined;
     this.former = undefined;
+    this.isComparedWithCache = false;
   }
 
   /** Makes this page the last of its list. */

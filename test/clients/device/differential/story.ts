@@ -155,6 +155,17 @@ export const growingStory = (view: string, policy: string): Step[] =>
   storyOf(`mount ${view} ${policy}, own add 11, own add 12, own vote 8, own spam 13, cut, own add 14, heal, more ${view},
     own add 15`);
 
+/** The user adds rows to a first page while its view is away, or has only the library's cache. */
+export const absentGrowingStories = (view: string): Record<string, Step[]> => ({
+  'W63: keeps a row of a page that comes back offline': storyOf(`mount loud network-only, unmount loud,
+    mount ${view} cache-first, unmount ${view}, own spam 11, own add 12, cut, mount ${view} cache-first, heal`),
+  'W63: keeps a row that the device cannot place offline': storyOf(`mount ${view} cache-first, unmount ${view},
+    own add 11, cut, mount ${view} cache-first, own vote 9, own add 12, heal, other add 13`),
+  'W63: keeps the rows of a page that comes back again and again': storyOf(`mount ${view} cache-first,
+    unmount ${view}, own add 11, mount ${view} cache-first, unmount ${view}, own add 12, cut,
+    mount ${view} cache-and-network, unmount ${view}, mount ${view} cache-first, heal, own add 13, more ${view}`),
+});
+
 /** The user adds rows to a list with a value of the server. */
 export const shoutingStory = (policy: string): Step[] =>
   storyOf(`mount loud ${policy}, own shout 11, own add 12, mount list ${policy}, own shout 13, own vote 13, cut,

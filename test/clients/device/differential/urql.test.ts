@@ -1,6 +1,13 @@
 import { describe } from 'vitest';
 import { describeDifferences } from './differential.ts';
-import { growingStory, pagingStory, returningStory, shoutingStory, troubleStories } from './story.ts';
+import {
+  absentGrowingStories,
+  growingStory,
+  pagingStory,
+  returningStory,
+  shoutingStory,
+  troubleStories,
+} from './story.ts';
 import type { UrqlOptions } from './urql-app.ts';
 
 const lowest = { urql: 'urql-4', '@urql/core': 'urql-core-5' };
@@ -23,6 +30,7 @@ describe('W67: caches, pages and policies', () => {
       stories: {
         'W68: leaves no gap between pages': pagingStory(cache === 'normalized' ? 'merged' : 'stacked', 'cache-first'),
         ...(cache === 'normalized' && { 'W63: keeps the rows of a first page': growingStory('merged', 'cache-first') }),
+        ...(cache === 'normalized' && absentGrowingStories('merged')),
         'V87: new rows with a value of the server': shoutingStory('cache-first'),
         'comes back to a query, which is then live': returningStory('cache-first'),
         ...(alias === undefined && troubleStories('cache-first')),
