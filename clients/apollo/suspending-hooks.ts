@@ -26,6 +26,8 @@ interface Reference {
   createPendingPromise(): HookPromise;
   deliver(promise: HookPromise): void;
   listen(listener: unknown): () => void;
+  /** A hook calls this to use a disposed reference again. */
+  reinitialize?(): void;
 }
 
 interface SuspenseCache {
@@ -81,10 +83,18 @@ function keepEarlyAnswer(reference: Reference): void {
   };
 }
 
+/** An observable gives its last result to a new subscriber. Apollo 3 has another name for the method that drops it. */
+function dropLastResult(observable: { reset?(): void; resetLastResults?(): void }): void {
+  if (observable.reset) observable.reset();
+  else observable.resetLastResults?.();
+}
+
 export class SuspendingHooks {
   readonly #referencesByObservable = new WeakMap<ObservableQuery, Reference>();
   /** The promises that wait for the next user's answer. */
   readonly #awaited = new WeakSet<HookPromise>();
+  /** The references that were made or suspended under the present user. */
+  #current = new WeakSet<Reference>();
   readonly #apollo: ApolloClient;
 
   constructor(apollo: ApolloClient) {
@@ -95,14 +105,43 @@ export class SuspendingHooks {
 
   /** Has each hook drop its data, and suspend until its query has other data or an error. */
   suspend(): void {
+    this.#current = new WeakSet();
     for (const observable of this.#apollo.getObservableQueries('all').values()) {
       const reference = this.#referencesByObservable.get(observable);
-      if (reference === undefined) continue;
-      reference.result = { ...loadingResult };
-      if (reference.promise.status !== 'pending') reference.promise = reference.createPendingPromise();
-      if (!this.#awaited.has(reference.promise)) this.#awaitAnswer(reference);
-      reference.deliver(reference.promise);
+      if (reference) this.#suspendOne(reference);
     }
+  }
+
+  #suspendOne(reference: Reference): void {
+    this.#current.add(reference);
+    reference.result = { ...loadingResult };
+    if (reference.promise.status !== 'pending') reference.promise = reference.createPendingPromise();
+    if (!this.#awaited.has(reference.promise)) this.#awaitAnswer(reference);
+    reference.deliver(reference.promise);
+  }
+
+  /**
+   * Apollo does not list a disposed reference, which so misses a change of the user. Under most policies it reads the
+   * emptied cache when a hook uses it again. Under `no-cache` it keeps its result and asks nobody, so this fetches.
+   */
+  #renewAtReuse(reference: Reference): void {
+    const { observable } = reference;
+    const reinitialize = reference.reinitialize?.bind(reference);
+    if (reinitialize === undefined) return;
+    reference.reinitialize = () => {
+      const keepsResult = observable.options.fetchPolicy === 'no-cache';
+      if (!keepsResult || this.#hasPresentAnswer(reference)) return reinitialize();
+      dropLastResult(observable);
+      this.#suspendOne(reference);
+      reinitialize();
+      observable.refetch().catch(ignore);
+    };
+  }
+
+  /** A reference may have been disposed while it was waiting for the next user's answer. */
+  #hasPresentAnswer(reference: Reference): boolean {
+    const isWaiting = this.#awaited.has(reference.promise) && reference.promise.status === 'pending';
+    return this.#current.has(reference) && !isWaiting;
   }
 
   #awaitAnswer(reference: Reference): void {
@@ -120,7 +159,9 @@ export class SuspendingHooks {
     if (typeof reference?.createPendingPromise !== 'function' || typeof reference.deliver !== 'function') return;
     if (this.#referencesByObservable.has(reference.observable)) return;
     this.#referencesByObservable.set(reference.observable, reference);
+    this.#current.add(reference);
     keepEarlyAnswer(reference);
+    this.#renewAtReuse(reference);
   }
 
   /** The first suspending hook makes the cache of the references. */

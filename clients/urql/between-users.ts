@@ -1,6 +1,13 @@
 /** V25. What the subscribers of a query get between the former user's last result and the next user's first. */
-import { type Client, makeOperation, type Operation, type OperationResult } from '@urql/core';
+import {
+  type Client,
+  makeOperation,
+  type Operation,
+  type OperationResult,
+  type OperationResultSource,
+} from '@urql/core';
 import { fromValue, lazy, map, mergeMap, onEnd, pipe, type Source } from 'wonka';
+import { isDevelopment } from '../connection/development.ts';
 
 /** By the `extensions` of each blank result, which Graphcache passes on as they are: waits until the blank is over. */
 const waitsByMark = new WeakMap<object, () => Promise<void>>();
@@ -57,7 +64,6 @@ function suspending(urql: Client, result: OperationResult): Source<OperationResu
 /** Sends a query past the app's cache. `withOwnPolicy` undoes this behind the cache. */
 function pastCache(operation: Operation): Operation {
   const { kind, context } = operation;
-  if (context.requestPolicy === 'cache-only') return operation;
   return makeOperation(kind, operation, {
     ...context,
     requestPolicy: 'network-only',
@@ -70,16 +76,53 @@ export function withOwnPolicy(operation: Operation): Operation {
   return ownPolicy ? makeOperation(operation.kind, operation, { ...context, requestPolicy: ownPolicy }) : operation;
 }
 
+type Results = OperationResultSource<OperationResult>;
+
+/** What the app's cache may have of a former user, for the query with a key. */
+interface FormerData {
+  /** Whether the cache may answer the query with a former user's data. */
+  isCacheOutdated(key: number): boolean;
+  /** Whether any data that the cache has for the query are a former user's. */
+  hasOnlyFormerData(key: number): boolean;
+}
+
+/** A `cache-only` query must not go past the cache, so a former user's result becomes a miss. */
+function withoutFormerData(results: Results, former: FormerData): Results {
+  function screened(result: OperationResult): OperationResult {
+    const isFormer = result.data && former.hasOnlyFormerData(result.operation.key);
+    return isFormer ? { ...result, data: null, error: undefined, extensions: undefined } : result;
+  }
+  const toPromise = () => results.toPromise().then(screened);
+  const subscribe: Results['subscribe'] = (listener) => results.subscribe((result) => listener(screened(result)));
+  const then: Results['then'] = (resolve, reject) => toPromise().then(resolve, reject);
+  return Object.assign(pipe(results, map(screened)), { toPromise, subscribe, then });
+}
+
+/** An app that takes the advice has a new urql `Client` for each user, so the device client's connection is noted. */
+const warnedConnections = new WeakSet<object>();
+
+/** Graphcache has no reset, and its results do not say for whom their entities were written. */
+export function warnOfGraphcache(connection: object): void {
+  if (warnedConnections.has(connection) || !isDevelopment()) return;
+  warnedConnections.add(connection);
+  const problem = "Graphcache keeps the former user's data, which cache-only reads and merged pages can show";
+  const remedy = 'Unless you do so already, make a new urql Client with a new cacheExchange for each user';
+  console.warn(`Tideline: the user has changed, but ${problem}. ${remedy}.`);
+}
+
 /**
  * Has hooks load or suspend on a blank result. No exchange of ours runs before the app's cache, so this wraps a method
  * of the client.
- * @param isCacheOutdated whether that cache may answer a query with a former user's data
  */
-export function showLoadingBetweenUsers(urql: Client, isCacheOutdated: (key: number) => boolean): void {
+export function showLoadingBetweenUsers(urql: Client, former: FormerData): void {
   const execute = urql.executeRequestOperation.bind(urql);
+  function executeForPresentUser(operation: Operation): Results {
+    if (operation.context.requestPolicy === 'cache-only') return withoutFormerData(execute(operation), former);
+    return execute(former.isCacheOutdated(operation.key) ? pastCache(operation) : operation);
+  }
   function executeRequestOperation(operation: Operation) {
     if (operation.kind !== 'query') return execute(operation);
-    const present = () => execute(isCacheOutdated(operation.key) ? pastCache(operation) : operation);
+    const present = () => executeForPresentUser(operation);
     // A hook keeps its source, and may subscribe to it again under another user.
     const marked = pipe(lazy(present), map(asFetching));
     const withSuspense = mergeMap((result: OperationResult) => suspending(urql, result));

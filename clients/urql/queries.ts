@@ -9,7 +9,7 @@ import { beyondLimit } from '../libraries/left-queries.ts';
 import { Page, type Request } from '../libraries/page.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
-import { markBlank } from './between-users.ts';
+import { markBlank, warnOfGraphcache } from './between-users.ts';
 import { type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
 import { cachedWhileOffline, keepAddedRows, keepCachedRows } from './open-lists.ts';
@@ -48,6 +48,11 @@ export class Queries {
     if (this.#cache === 'none') return false;
     if (this.#client.connection.glance() === 'other') return true;
     return this.#hasFormerUser && this.#queriesByKey.get(key)?.known === undefined;
+  }
+
+  /** V25. Graphcache may answer from the entities of the present user's other queries, so this is never sure there. */
+  hasOnlyFormerData(key: number): boolean {
+    return this.#cache === 'document' && this.isCacheOutdated(key);
   }
 
   run(operation: Operation): void {
@@ -273,6 +278,7 @@ export class Queries {
     const answered = [...this.#watched].filter(({ page, known }) => page.result ?? known);
     this.#userChanges += 1;
     this.#hasFormerUser ||= wasKnown;
+    if (wasKnown && this.#cache === 'normalized') warnOfGraphcache(this.#client.connection);
     this.#forget();
     for (const query of answered) {
       query.stop();

@@ -27,7 +27,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     const results = makeSubject<OperationResult>();
     const queries = new Queries(client, urql, results.next);
     const stopsByKey = new Map<number, () => void>();
-    showLoadingBetweenUsers(urql, (key) => queries.isCacheOutdated(key));
+    showLoadingBetweenUsers(urql, queries);
     onCacheHit(
       urql,
       (key) => queries.isMounted(key),

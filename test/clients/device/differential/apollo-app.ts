@@ -132,10 +132,10 @@ function Fragment({ name, id }: ViewProps) {
 function preloadingViews(apollo: ApolloClient) {
   const preload = createQueryPreloader(apollo);
   let preloaded: QueryRef<Data> | undefined;
-  const queryRef = () => (preloaded ??= preload(list));
+  const queryRef = (props: ViewProps) => (preloaded ??= preload(list, policyOf(props)));
   return {
-    preloading: ({ name }: ViewProps) => useShown(name, { isVoid: !queryRef() }),
-    preloaded: ({ name }: ViewProps) => createElement(Reader, { name, queryRef: queryRef() }),
+    preloading: (props: ViewProps) => useShown(props.name, { isVoid: !queryRef(props) }),
+    preloaded: (props: ViewProps) => createElement(Reader, { name: props.name, queryRef: queryRef(props) }),
   };
 }
 

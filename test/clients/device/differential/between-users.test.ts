@@ -1,5 +1,5 @@
 /** V25. A suspending hook drops the former user's rows at once, however long the next user's answer takes. */
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { openWorld, pass, settled } from '../../../world/present.ts';
 import { World } from '../../../world/world.ts';
@@ -79,8 +79,11 @@ async function openAsAnn(program: Program, views: readonly string[], policy: str
   const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server: site.at(0) });
   const { page, client } = device.openTab({});
   const setup = { client, url: `${device.line.url}/graphql`, token: () => device.token, options: program.options };
+  const warn = vi.spyOn(page.globals.console as Console, 'warn');
   const app = program.load(page.globals).start(setup);
-  const mount = (name: string) => app.mount({ name, policy, visit: world.now, id: idOf(pinnedRank) });
+  const mountWith = (name: string, policy: string) =>
+    app.mount({ name, policy, visit: world.now, id: idOf(pinnedRank) });
+  const mount = (name: string) => mountWith(name, policy);
   for (const view of views) mount(view);
   await settled();
 
@@ -91,7 +94,7 @@ async function openAsAnn(program: Program, views: readonly string[], policy: str
     void client.connection.user();
     await pass(100);
   }
-  return { app, device, mount, changeTo };
+  return { app, device, mount, mountWith, changeTo, warn };
 }
 
 describe.each([...apollos, ...urqls, ...relays])('$title', (library) => {
@@ -187,6 +190,45 @@ describe.each([...apollos, ...urqls, ...relays])('$title', (library) => {
     expect(ranksOf(frames.at(-1))).toEqual([bobsRank]);
   });
 
+  it.each(policies)('gives the next user nothing of a disposed queryRef (%s)', async (policy) => {
+    const { app, mount, changeTo } = await openAsAnn(program, ['preloaded'], policy);
+    app.unmount('preloaded');
+    await pass(1_000);
+    await changeTo('bob');
+
+    mount('preloaded');
+    await pass(10_000);
+    await settled();
+
+    const frames = app.takeFrames().get('preloaded') ?? [];
+    expect(frames.filter((frame) => isOfAnn(frame) || isEmpty(frame))).toEqual([]);
+    expect(ranksOf(frames.at(-1))).toEqual([bobsRank]);
+  });
+
+  it('fetches for a no-cache queryRef that was disposed between two users', async () => {
+    const { app, mount, changeTo } = await openAsAnn(program, ['preloaded'], 'no-cache');
+    await changeTo('bob');
+    app.unmount('preloaded');
+    await pass(10_000);
+
+    mount('preloaded');
+    await pass(10_000);
+    await settled();
+
+    expect(ranksOf(app.takeFrames().get('preloaded')?.at(-1))).toEqual([bobsRank]);
+  });
+
+  it('keeps the result of a disposed no-cache queryRef for the same user', async () => {
+    const { app, mount } = await openAsAnn(program, ['preloaded'], 'no-cache');
+    app.unmount('preloaded');
+    await pass(1_000);
+
+    mount('preloaded');
+    await settled();
+
+    expect(viewsThat(app, (frames) => frames.length > 0 && frames.every(isOfAnn))).toEqual(['preloaded']);
+  });
+
   it('suspends a fragment', async () => {
     const { app, changeTo } = await openAsAnn(program, ['list', 'fragment'], policies[0]);
     expect(viewsThat(app, (frames) => isOfAnn(frames.at(-1)))).toContain('fragment');
@@ -194,5 +236,71 @@ describe.each([...apollos, ...urqls, ...relays])('$title', (library) => {
     await changeTo('bob');
 
     expect(app.takeFrames().get('fragment')?.at(-1)).toEqual({ isFallback: true });
+  });
+});
+
+describe.each(['replaced', 'document', 'normalized'])("what urql's %s cache keeps", (cache) => {
+  let program: Program;
+  beforeAll(async () => {
+    program = await programOf({ app: 'urql-app.ts', options: () => ({ cache, suspense: false }) });
+  });
+  beforeEach(openWorld);
+
+  const isGraphcache = cache === 'normalized';
+
+  it('is the subject of one warning, if it is Graphcache', async () => {
+    const { changeTo, warn } = await openAsAnn(program, ['list'], 'cache-first');
+    const warnings = () => warn.mock.calls.filter(([text]) => String(text).includes('new urql Client'));
+    expect(warnings()).toEqual([]);
+
+    await changeTo('bob');
+    expect(warnings()).toHaveLength(Number(isGraphcache));
+
+    await changeTo('ann');
+    expect(warnings()).toHaveLength(Number(isGraphcache));
+  });
+
+  it.each(['list', 'awaited'])(
+    "shows in the next user's cache-only read (%s), only if it is Graphcache",
+    async (view) => {
+      const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
+      app.unmount('list');
+      await settled();
+      await changeTo('bob');
+
+      mountWith(view, 'cache-only');
+      await pass(10_000);
+
+      expect(viewsThat(app, (frames) => frames.some(isOfAnn))).toEqual(isGraphcache ? [view] : []);
+    },
+  );
+
+  it("gives a cache-only read the next user's own result", async () => {
+    const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
+    await changeTo('bob');
+    await pass(10_000);
+    app.unmount('list');
+    await settled();
+
+    mountWith('list', 'cache-only');
+    await pass(10_000);
+
+    expect(ranksOf(app.takeFrames().get('list')?.at(-1))).toEqual([bobsRank]);
+  });
+
+  if (!isGraphcache) return;
+
+  it("shows in the next user's merged pages", async () => {
+    const { app, mount, changeTo } = await openAsAnn(program, ['merged'], 'cache-first');
+    app.act('merged', 'more');
+    await settled();
+    app.unmount('merged');
+    await settled();
+    await changeTo('bob');
+
+    mount('merged');
+    await pass(10_000);
+
+    expect(ranksOf(app.takeFrames().get('merged')?.at(-1))).toEqual([bobsRank, 7, 6, 5]);
   });
 });

@@ -3,8 +3,18 @@ import { authExchange } from '@urql/exchange-auth';
 import { type Cache, cacheExchange as graphcache } from '@urql/exchange-graphcache';
 import { relayPagination } from '@urql/exchange-graphcache/extras';
 import { retryExchange } from '@urql/exchange-retry';
-import { createElement, type ReactNode, useState } from 'react';
-import { Client, cacheExchange, fetchExchange, gql, mapExchange, Provider, type RequestPolicy, useQuery } from 'urql';
+import { createElement, type ReactNode, useEffect, useState } from 'react';
+import {
+  Client,
+  cacheExchange,
+  fetchExchange,
+  gql,
+  mapExchange,
+  Provider,
+  type RequestPolicy,
+  useClient,
+  useQuery,
+} from 'urql';
 import { valueAt } from '../../../../clients/libraries/data.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
 import { headersOf, type Row, type Setup, signInText, startApp, useShown, type ViewProps } from './app.ts';
@@ -59,6 +69,16 @@ function Growing({ name, policy }: ViewProps) {
   return useShown(name, { ...useRows(page, { first }, policy), more: () => setFirst(first + 3) });
 }
 
+/** Reads the list once, without a query hook. */
+function Awaited({ name, policy }: ViewProps) {
+  const urql = useClient();
+  const [data, setData] = useState<Data>();
+  useEffect(() => {
+    urql.query(list, {}, { requestPolicy: policy as RequestPolicy }).then((result) => setData(result.data));
+  }, [urql, policy]);
+  return useShown(name, { rows: data?.messages?.edges.map(({ node }) => node) });
+}
+
 /** Graphcache merges the pages. */
 function Merged({ name, policy }: ViewProps) {
   const [after, setAfter] = useState<string>();
@@ -94,6 +114,7 @@ const views = {
   loud: ({ name, policy }: ViewProps) => useShown(name, useRows(loud, {}, policy)),
   quoted: ({ name, policy }: ViewProps) => useShown(name, useRows(quoted, {}, policy)),
   one: ({ name, policy, id }: ViewProps) => useShown(name, useRows(one, { id }, policy)),
+  awaited: Awaited,
   growing: Growing,
   merged: Merged,
   stacked: Stacked,
