@@ -76,8 +76,8 @@ export interface RequestOptions
   readonly member?: string;
   /** Each attempt waits for it. It returns the causality token, in the place of `token`. */
   readonly ready?: () => Promise<string | undefined>;
-  /** Gets the causality token of each answer or refusal. What it throws takes the place of that. */
-  readonly checkToken?: ((token: string | undefined) => void) | undefined;
+  /** Gets the causality token of each attempt, and the error of one that fails. What it throws takes their place. */
+  readonly checkToken?: ((token: string | undefined, error?: unknown) => void) | undefined;
   /** Is told of each attempt that was sent and failed, unless that ends the request. It may throw to end it. */
   readonly failed?: (error: unknown, attempt: number) => void;
 }
@@ -253,7 +253,10 @@ export class BaseConnection {
           const expectation = { stalls, isPrompt, mostMilliseconds };
           const request = { url, body, accessToken, headers, signal, member, expectation };
           const answer = this.#endpoint.exchange<Data>({ ...request, failsAlone: options.failsAlone });
-          await answer.then(({ token }) => token, tokenOfError).then(options.checkToken);
+          await answer.then(
+            ({ token }) => options.checkToken?.(token),
+            (error: unknown) => options.checkToken?.(tokenOfError(error), error),
+          );
           return await answer;
         }
       } catch (error) {

@@ -1,7 +1,9 @@
 /** Sends a mutation that is not in the outbox: the device cannot run it, or cannot store it. */
 import { fenceDocument } from '../../../common/fence-document.ts';
 import { lineLimits } from '../../../common/limits/lines.ts';
+import type { RequestOptions } from '../../connection/connection.ts';
 import { pause } from '../../connection/pause.ts';
+import { newKey } from '../../connection/random.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { bodyOf } from '../../outbox/delivery.ts';
@@ -20,11 +22,11 @@ import { type Call, keysOf } from './draft.ts';
 import type { MutationSession } from './host.ts';
 import { unknownOutcome } from './transitions.ts';
 
-/** How long a mutation from memory is repeated after an attempt that may have arrived. */
+/** How long a mutation from memory, or a fence, is repeated after an attempt that may have arrived. */
 const repeatMilliseconds = 8_000;
 
 const lostAnswer = unknownOutcome(
-  'the device cannot store this mutation, and the server has not answered it, so it may have been committed',
+  'this mutation is not queued, and the server has not answered it, so it may have been committed',
 );
 
 export const unstorable = (cause: unknown, remedy: string): StorageError =>
@@ -98,8 +100,9 @@ export function unstoredBodyOf(write: OutboxWrite, queue: OperationQueue, otherN
 export async function sendDirect(link: OnlineLink, body: object, call: Call, trial?: Trial): Promise<Result> {
   const wasConnected = link.connection.status.get().isConnected;
   const sentAt = performance.now();
-  const result = await askServer(link, body, call.request.headers);
-  if (result !== undefined) return result;
+  const attempts = new Attempts(link, body, call, newKey());
+  const result = await attempts.ask();
+  if (result !== undefined) return await attempts.confirm(result);
   const { errors = [] } = withSchemaHint(trial?.result ?? neverSynced.offline);
   // Offline, a request fails at once. One that has hung may have arrived, even if the device seemed offline.
   const hasHung = performance.now() - sentAt > lineLimits.quietMilliseconds;
@@ -116,52 +119,85 @@ export async function sendFromMemory(link: OnlineLink, body: object, call: Call,
   // first, which a working line is spared because it costs a round trip.
   const isReachable = seemsOnline(link) || (await isOnline(link));
   if (!isReachable || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
-  const idempotencyKey = idempotencyKeyOf(keysOf(call));
-  const keyed = (json: object) => ({ ...json, extensions: { ...Reflect.get(json, 'extensions'), idempotencyKey } });
-  let attempts = 0;
-  const attempt = () => {
-    attempts += 1;
-    return keyed(body);
-  };
-  const send = () => untilAnswered(link, attempt, call);
-  const result = await send();
-  if (result === undefined) return lostAnswer;
-  if (result.errors === undefined || attempts === 1) return result;
-
-  // A mutation that is reported as refused must not be committed later:
-  // 1. The first attempt is delayed in the network.
-  // 2. The server refuses the second attempt, which leaves the key unused.
-  // 3. The reason for the refusal goes away, and the first attempt arrives.
-  // So a fence, which is an empty mutation, uses the key up first (W36).
-  const fence = await untilAnswered(link, keyed({ query: fenceDocument }), call, true);
-  if (fence === undefined) return lostAnswer;
-  if (fence.errors === undefined) return result;
-  // A fence that is turned away, as for an expired token, says nothing about the earlier attempts.
-  if (!isKeyTaken(new RequestError(fence.errors))) return lostAnswer;
-  // An attempt has been committed. A replica that lacks it may refuse the repetition, which is then no verdict.
-  const repeated = await send();
-  return repeated && tokenIn(repeated) !== undefined ? repeated : lostAnswer;
+  const attempts = new Attempts(link, body, call, idempotencyKeyOf(keysOf(call)));
+  const result = await attempts.untilAnswered();
+  return result ? await attempts.confirm(result) : lostAnswer;
 }
 
-/**
- * @param isFence whether only an answer that the log confirms will do
- * @returns undefined if the outcome is still open after some seconds
- */
-async function untilAnswered(
-  link: OnlineLink,
-  body: object,
-  { request }: Call,
-  isFence?: true,
-): Promise<Result | undefined> {
-  let deadline: number | undefined;
-  for (let round = 0; !link.signal.aborted; round += 1) {
-    const result = await askServer(link, body, request.headers, isFence && requireLogged);
-    const { code, retry } = result?.errors?.[0]?.extensions ?? {};
-    const isOpen = isFence ? retry === 'same' : code === 'OUTCOME_UNKNOWN';
-    if (result !== undefined && !isOpen) return result;
-    deadline ??= performance.now() + repeatMilliseconds;
-    if (performance.now() >= deadline) break;
-    await pause(Math.min(round, 3), link.signal);
+const isUnknown = ({ errors }: Result): boolean => errors?.[0]?.extensions?.code === 'OUTCOME_UNKNOWN';
+
+/** A committed mutation may have errors too, but its result has a token. */
+const isRefusal = (result: Result): boolean =>
+  result.errors !== undefined && tokenIn(result) === undefined && !isUnknown(result);
+
+const isTemporary = ({ errors }: Result): boolean => errors?.[0]?.extensions?.retry === 'same';
+
+/** Whether an attempt that has failed with this error may have been committed, or may yet be. */
+const leavesDoubt = (error: unknown): boolean =>
+  error instanceof RequestError ? error.code === 'OUTCOME_UNKNOWN' : error !== undefined;
+
+/** The attempts at one mutation. They share an idempotency key, so at most one of them counts. */
+class Attempts {
+  readonly #link: OnlineLink;
+  readonly #body: object;
+  readonly #headers: Call['request']['headers'];
+  readonly #idempotencyKey: string;
+  #isInDoubt = false;
+
+  constructor(link: OnlineLink, body: object, { request }: Call, idempotencyKey: string) {
+    this.#link = link;
+    this.#body = body;
+    this.#headers = request.headers;
+    this.#idempotencyKey = idempotencyKey;
   }
-  return undefined;
+
+  /** Makes up to two attempts. @returns undefined if the server does not answer */
+  ask(): Promise<Result | undefined> {
+    return this.#post(this.#body, (_, error) => {
+      this.#isInDoubt ||= leavesDoubt(error);
+    });
+  }
+
+  untilAnswered(): Promise<Result | undefined> {
+    return this.#repeat(() => this.ask(), isUnknown);
+  }
+
+  /**
+   * A mutation that is reported as refused must not be committed later:
+   * 1. The first attempt is delayed in the network.
+   * 2. The server refuses the second attempt, which leaves the key unused.
+   * 3. The reason for the refusal goes away, and the first attempt arrives.
+   * So a fence, which is an empty mutation, uses the key up first (W36).
+   * @param result the server's answer to the last attempt @returns the result for the caller
+   */
+  async confirm(result: Result): Promise<Result> {
+    if (!this.#isInDoubt || !isRefusal(result)) return result;
+    const fence = await this.#repeat(() => this.#post({ query: fenceDocument }, requireLogged), isTemporary);
+    if (fence === undefined) return lostAnswer;
+    if (fence.errors === undefined) return result;
+    // A fence that is turned away, as for an expired token, says nothing about the earlier attempts.
+    if (!isKeyTaken(new RequestError(fence.errors))) return lostAnswer;
+    // An attempt has been committed. A replica that lacks it may refuse the repetition, which is then no verdict.
+    const repeated = await this.untilAnswered();
+    return repeated && tokenIn(repeated) !== undefined ? repeated : lostAnswer;
+  }
+
+  #post(body: object, checkToken: RequestOptions['checkToken']): Promise<Result | undefined> {
+    const extensions = { ...Reflect.get(body, 'extensions'), idempotencyKey: this.#idempotencyKey };
+    return askServer(this.#link, { ...body, extensions }, this.#headers, checkToken);
+  }
+
+  /** @param isOpen whether an answer settles nothing @returns undefined if no answer settles it within some seconds */
+  async #repeat(ask: () => Promise<Result | undefined>, isOpen: typeof isUnknown): Promise<Result | undefined> {
+    const { signal } = this.#link;
+    let deadline: number | undefined;
+    for (let round = 0; !signal.aborted; round += 1) {
+      const result = await ask();
+      if (result !== undefined && !isOpen(result)) return result;
+      deadline ??= performance.now() + repeatMilliseconds;
+      if (performance.now() >= deadline) break;
+      await pause(Math.min(round, 3), signal);
+    }
+    return undefined;
+  }
 }
