@@ -1,7 +1,7 @@
 /** Sends small requests until the line passes one. All silent requests of a connection share these probes. */
 import { lineLimits } from '../../common/limits/lines.ts';
 import { longestRetryAfter, retryAfterIn, sleep } from './retry-after.ts';
-import { anySignal, timeoutSignal } from './signals.ts';
+import { anySignal, timeoutSignal, unlessAborted } from './signals.ts';
 
 export type Probe = (signal: AbortSignal) => Promise<Response>;
 
@@ -56,11 +56,7 @@ export class Prober {
     }
     const { found, ended } = this.#search;
     this.#askers += 1;
-    const finding = await new Promise<Finding | undefined>((resolve) => {
-      const leave = () => resolve(undefined);
-      signal.addEventListener('abort', leave);
-      void found.then(resolve).then(() => signal.removeEventListener('abort', leave));
-    });
+    const finding = await unlessAborted(found, signal).catch(() => undefined);
     this.#askers -= 1;
     if (this.#askers === 0) ended.abort();
     return finding;

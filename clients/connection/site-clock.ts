@@ -7,14 +7,10 @@ import { type EditMoment, isSteady, type Measurement, type Moment, siteTimeOf } 
 import { BlockedError, RequestError } from './request-error.ts';
 import type { User } from './users.ts';
 
+export { stampFrom } from './stamp-from.ts';
+
 /** For how many milliseconds an answer shows that the next request will arrive, unless another one fails. */
 const longestStamp = 60_000;
-
-/** How far a device's clock may be ahead of the site's, if a stamp must be made from it. */
-const margin = 3_600_000;
-
-/** The stamp of a write that was stored without one, and may have been sent at any time since it was made. */
-export const stampFrom = (madeAt = 0): string => String(Math.max(0, Math.floor(madeAt - margin)));
 
 interface Reading {
   readonly stamp: string | undefined;

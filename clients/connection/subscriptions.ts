@@ -1,19 +1,16 @@
 /** The subscriptions of a connection, over one socket. They go on after lost connections, at any replica. */
 
 import { lineLimits } from '../../common/limits/lines.ts';
-import type { CookieFollower } from './cookies.ts';
 import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
-import type { Reachability } from './reachability.ts';
 import { BlockedError, notSignedIn, RequestError, raise, WireRefusedError } from './request-error.ts';
 import { type RateLimit, Refusals } from './retry-after.ts';
 import { anySignal, timeoutSignal, unlessAborted } from './signals.ts';
 import type { ReadOptions, Socket } from './socket.ts';
-import type { NewSocket } from './sockets.ts';
-import { claimsOf, type User, type Users } from './users.ts';
-import type { DialerOptions } from './wires/dialer.ts';
+import type { Sockets, SocketsOptions } from './sockets.ts';
+import type { User, Users } from './users.ts';
 
 export interface Patient {
   /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
@@ -37,18 +34,14 @@ export interface FollowOptions extends Patient, ReadOptions {
 
 /** V98. The module sockets.ts, which may come later. */
 export interface SocketCode {
-  readonly loaded: { socketsOf(options: DialerOptions): NewSocket } | undefined;
+  readonly loaded: { readonly Sockets: typeof Sockets } | undefined;
   /** @throws {RequestError} */
   load(): Promise<unknown>;
 }
 
-export interface SubscriptionsOptions extends DialerOptions {
+export interface SubscriptionsOptions extends SocketsOptions {
   readonly socketCode: SocketCode;
-  readonly endpoint: Endpoint;
-  readonly users: Users;
-  readonly cookies?: CookieFollower | undefined;
   readonly rateLimit: RateLimit;
-  readonly reachability: Reachability;
 }
 
 interface Follower {
@@ -64,20 +57,16 @@ export class Subscriptions {
   readonly #options: SubscriptionsOptions;
   readonly #endpoint: Endpoint;
   readonly #users: Users;
-  #newSocket: NewSocket | undefined;
-  #socket: Socket | undefined;
+  /** Undefined until the first attempt that has the code. */
+  #sockets: Sockets | undefined;
   /** They end the pauses of subscriptions that have found no wire. */
   readonly #unconnected = new Set<AbortController>();
-  /** Of the token that the socket has sent last. */
-  #claims: string | undefined;
   readonly #followers = new Set<Follower>();
 
   constructor(options: SubscriptionsOptions) {
     this.#options = options;
     this.#endpoint = options.endpoint;
     this.#users = options.users;
-    // W47. A dead spot that has swallowed an answer has probably swallowed the wire, too.
-    options.endpoint.watchdog.stalls.subscribe(() => this.#socket?.check());
   }
 
   /**
@@ -129,10 +118,10 @@ export class Subscriptions {
   async shown(token: string, signal?: AbortSignal): Promise<void> {
     const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);
     while (running().length > 0 && !signal?.aborted) {
-      await unlessEnded(Promise.all(running().map(({ starting }) => starting)), signal);
       const seen = new AbortController();
       const ended = signal ? anySignal([signal, seen.signal]) : seen.signal;
       try {
+        await unlessAborted(Promise.all(running().map(({ starting }) => starting)), ended);
         await this.#run(
           probes.token,
           () => ({ after: token }),
@@ -140,7 +129,7 @@ export class Subscriptions {
           ended,
         );
       } catch {
-        // The server allows no further subscription. The write counts all the same.
+        // The signal has ended, or the server allows no further subscription. The write counts all the same.
         return;
       } finally {
         seen.abort();
@@ -154,7 +143,7 @@ export class Subscriptions {
    * @returns undefined if there is none, or if it is lost @throws {RequestError} also a temporary one
    */
   async send<Data>(query: string, variables: object, signal: AbortSignal): Promise<Data | undefined> {
-    return await this.#socket?.send<Data>({ query, variables: jsonFieldsOf(variables, ['variables']) }, signal);
+    return await this.#sockets?.send<Data>(query, variables, signal);
   }
 
   /** W47. The server answers again, so subscriptions that have found no wire try at once. */
@@ -162,15 +151,13 @@ export class Subscriptions {
     for (const paused of this.#unconnected) paused.abort();
   }
 
-  /** W28. The server keeps the claims that opened a socket, so other claims need another. */
+  /** @see Sockets.useClaims */
   useClaims(claims: string | undefined): void {
-    if (this.#claims !== undefined && this.#claims !== claims) this.closeSocket();
+    this.#sockets?.useClaims(claims);
   }
 
   closeSocket(): void {
-    const socket = this.#socket;
-    this.#socket = this.#claims = undefined;
-    socket?.close();
+    this.#sockets?.close();
   }
 
   async #run<Data>(
@@ -210,7 +197,7 @@ export class Subscriptions {
           if (socket) refusal = await socket.subscribe({ ...operation, ...members?.() }, noting(next), signal, reading);
           if (refusal?.code === 'REPLICA_BEHIND') this.#endpoint.leave(this.#endpoint.address);
           if (socket && refusal !== undefined) refusals.met(refusal);
-          else if (socket?.hasOpened === false && socket === this.#socket) {
+          else if (socket?.hasOpened === false && socket === this.#sockets?.present) {
             renewed = undefined;
             await diagnose(this.#endpoint.address, attempt);
           }
@@ -222,7 +209,7 @@ export class Subscriptions {
       if (signal.aborted) return;
       lost?.(refusal instanceof WireRefusedError ? undefined : refusal);
       const connected = new AbortController();
-      if (!this.#newSocket || this.#socket?.hasOpened === false) this.#unconnected.add(connected);
+      if (!this.#sockets || this.#sockets.present?.hasOpened === false) this.#unconnected.add(connected);
       const hasLasted = refusal === undefined && performance.now() - begun > steadyMilliseconds;
       await pause(hasLasted ? 0 : attempt, signal, renewed, connected.signal, hurry?.());
       this.#unconnected.delete(connected);
@@ -243,34 +230,11 @@ export class Subscriptions {
 
   /** Undefined without its code. */
   #currentSocket(): Socket | undefined {
-    const { latest } = this.#users;
-    this.#newSocket ??= this.#options.socketCode.loaded?.socketsOf(this.#options);
-    this.#socket ??= this.#newSocket?.({
-      address: () => this.#endpoint.address,
-      lost: (address) => this.#endpoint.leave(address),
-      opened: () => this.hurry(),
-      accessToken: () => {
-        const { accessToken } = (this.#users.latest?.user === latest?.user ? this.#users.latest : latest) ?? {};
-        this.#claims = claimsOf(accessToken);
-        return accessToken;
-      },
-      cookies: this.#options.cookies,
-      reachability: this.#options.reachability,
-    });
-    return this.#socket;
+    const code = this.#options.socketCode.loaded;
+    this.#sockets ??= code && new code.Sockets(this.#options, () => this.hurry());
+    return this.#sockets?.current();
   }
 }
 
 /** Other failures are those of the network. */
 const ifBlocked = (error: unknown): undefined => (error instanceof BlockedError ? raise(error) : undefined);
-
-function unlessEnded(promise: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      signal?.removeEventListener('abort', end);
-      resolve();
-    };
-    signal?.addEventListener('abort', end);
-    void promise.then(end);
-  });
-}

@@ -80,14 +80,6 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
   return { ...kept, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
 }
 
-const lossErrors = finalErrors(
-  'IDEMPOTENCY_EXPIRED',
-  'the site had accepted this mutation but cannot confirm it, as after a restore: look at the data before you retry',
-);
-
-/** V39. A replica that is cut off may still have the operation, so the code is that of an open outcome. */
-export const lostBySite = (write: OutboxWrite): OutboxWrite => ({ ...write, state: 'refused', errors: lossErrors });
-
 export const cancellationErrors = finalErrors('CANCELLED', 'the app has cancelled this mutation');
 
 const asCancelled = (write: OutboxWrite): OutboxWrite => ({

@@ -22,6 +22,14 @@ const keysOf = (writes: readonly OutboxWrite[]) => new Set(writes.map(({ key }) 
 
 const expiredProblem = 'the server no longer knows whether this write arrived: look at the data before you retry';
 
+const lossErrors = finalErrors(
+  'IDEMPOTENCY_EXPIRED',
+  'the site had accepted this mutation but cannot confirm it, as after a restore: look at the data before you retry',
+);
+
+/** V39. A replica that is cut off may still have the operation, so the code is that of an open outcome. */
+const lostBySite = (write: OutboxWrite): OutboxWrite => ({ ...write, state: 'refused', errors: lossErrors });
+
 /** An accepted operation, and the token of its answer if the server is asked about that. */
 interface AnsweredWrite {
   readonly write: OutboxWrite;
@@ -125,8 +133,14 @@ export class Inclusions {
     this.#startsOver = false;
     // An older server waits only for the last operation. An earlier one stays accepted, so the sync opens again.
     const mayBeLate = this.#unreachable === undefined && lacking.at(-1) !== last;
-    if (lacking.length > 0 && !mayBeLate) this.#queue.handBackLost(lacking);
+    if (lacking.length > 0 && !mayBeLate) this.#handBack(lacking);
     return keysOf(present);
+  }
+
+  /** Lists accepted operations as refused, because the site has lost them, as in a restore (V39). */
+  #handBack(lost: readonly OutboxWrite[]): void {
+    const refuse = (writes: readonly OutboxWrite[]) => new Map(writes.map((write) => [write.key, lostBySite(write)]));
+    void this.#queue.store.update([...keysOf(lost)], refuse);
   }
 
   /**

@@ -14,7 +14,7 @@ import type { Footprint, QueuedOperation, Trial } from '../../device/engine-type
 import { bodyOf } from '../../outbox/delivery.ts';
 import type { Outbox } from '../../outbox/outbox.ts';
 import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../../outbox/outbox-write.ts';
-import { claimed, judged, lostBySite, type Verdict } from '../../outbox/transitions.ts';
+import { claimed, judged, type Verdict } from '../../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../../outbox/write-source.ts';
 import type { LastAnswer, WriteChanges, WriteStore } from '../../outbox/write-store.ts';
 import { documentOf, type RequestBody } from '../api/requests.ts';
@@ -205,11 +205,6 @@ export class OperationQueue implements WriteSource {
     const token = store.answer?.token;
     const bare = [...store.writes.values()].filter(({ state, acceptedAt }) => state === 'accepted' && !acceptedAt);
     void store.update(keysOf(bare), (writes) => byKey(writes.map((write) => ({ ...write, acceptedAt: token }))));
-  }
-
-  /** Lists accepted operations as refused, because the site has lost them, as in a restore (V39). */
-  handBackLost(lost: readonly OutboxWrite[]): void {
-    void this.store.update(keysOf(lost), (writes) => byKey(writes.map(lostBySite)));
   }
 
   async send(turn: Turn): Promise<Verdict | undefined> {

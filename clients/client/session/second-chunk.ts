@@ -25,9 +25,10 @@ import { HandBack } from '../users/hand-back.ts';
 import type { KeptValues } from '../values/kept-values.ts';
 import { ValueUpkeep } from '../values/value-upkeep.ts';
 import * as diagnostics from '../watches/diagnostics.ts';
+import { leaderSyncOf } from './leader-sync.ts';
 import type { Session } from './session.ts';
 
-export { socketsOf } from '../../connection/sockets.ts';
+export { Sockets } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
 export { adoptReleased } from '../../tanstack-db/released-writes.ts';
 // React Native's bundler does not support `export * as`.
@@ -71,7 +72,7 @@ export async function openParts(session: Session, options: PartsOptions): Promis
   const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);
   startSyncTimers(session.store, () => session.reader, session.signal);
   session.catchUps.asLeader = (own, after, signal) => catchUpAsLeader(session, own, after, signal);
-  session.sync.codeLoaded(readerFor(session));
+  session.sync.codeLoaded(leaderSyncOf(session.sync, readerFor(session)));
   const parts: Parts = {
     files,
     lost,

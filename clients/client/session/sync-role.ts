@@ -3,7 +3,6 @@
  * from the storage, and only keeps a socket open to know whether it is connected.
  */
 import { ignore } from '../../../common/ignore.ts';
-import { syncLimits } from '../../../common/limits/devices.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import type { Status, SyncStatus } from '../../connection/status.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
@@ -12,7 +11,6 @@ import type { AutoSync } from '../auto-sync/auto-sync.ts';
 import type { AppResolvers } from '../rows/app-resolvers.ts';
 import type { CatchUps } from '../rows/catch-ups.ts';
 import type { DeviceStore } from '../rows/device-store.ts';
-import type { OpenReader } from '../rows/open-reader.ts';
 import { nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from '../rows/scopes.ts';
 import type { TabLead } from '../tabs/tab-lead.ts';
 import type { SyncMessage, TabMessage } from './tab-messages.ts';
@@ -34,6 +32,13 @@ export interface SyncRoleOptions {
   updated(): void;
 }
 
+/** What only the leading tab does. leader-sync.ts has the code. */
+export interface LeaderSync {
+  open(): SyncReader;
+  /** Tells the reader which scopes the tabs want now. */
+  followScopes(reader: SyncReader): void;
+}
+
 type Activity =
   | { readonly kind: 'idle' }
   | { readonly kind: 'syncing'; readonly reader: SyncReader }
@@ -43,19 +48,19 @@ type Activity =
 type SyncCode =
   | { readonly kind: 'awaited' }
   | { readonly kind: 'failed'; readonly error: RequestError }
-  | { readonly kind: 'loaded'; readonly openReader: OpenReader };
+  | { readonly kind: 'loaded'; readonly leader: LeaderSync };
 
 export class SyncRole {
   readonly scopes: WantedScopes;
   /** Whether the first attempt to sync has brought a manifest, or has failed. */
   hasTried = false;
-  readonly #options: SyncRoleOptions;
+  readonly options: SyncRoleOptions;
   #activity: Activity = { kind: 'idle' };
   #code: SyncCode = { kind: 'awaited' };
   #leaderProgress: SyncStatus['loading'];
 
   constructor(options: SyncRoleOptions) {
-    this.#options = options;
+    this.options = options;
     this.scopes = new WantedScopes(options.storage, options.declared);
     options.signal.addEventListener('abort', () => this.#stop());
   }
@@ -76,8 +81,8 @@ export class SyncRole {
   }
 
   /** Call it in a task of the store. */
-  codeLoaded(openReader: OpenReader): void {
-    this.#code = { kind: 'loaded', openReader };
+  codeLoaded(leader: LeaderSync): void {
+    this.#code = { kind: 'loaded', leader };
     this.#update();
   }
 
@@ -89,7 +94,7 @@ export class SyncRole {
 
   /** Adds or evicts a scope. */
   setScope(checked: ScopeName, isAdded: boolean): Promise<void> {
-    const { store, tabs, declared } = this.#options;
+    const { store, tabs, declared } = this.options;
     const name = withoutFiles(checked);
     return store.inTurn(async () => {
       this.scopes.refused.delete(name);
@@ -112,29 +117,29 @@ export class SyncRole {
   /** Has the sync bring further rows of windows (V19). */
   grow(sizes: WindowSizes): void {
     this.scopes.grow(sizes);
-    this.#options.tabs.tell({ kind: 'grow', sizes });
+    this.options.tabs.tell({ kind: 'grow', sizes });
     void this.followScopes();
   }
 
   followScopes(): Promise<void> {
-    return this.#options.store.inTurn(() => this.#update());
+    return this.options.store.inTurn(() => this.#update());
   }
 
   /** Another tab or process has stored rows, so the sync must begin again from them. */
   restart(): void {
     if (this.reader) {
       // Two processes must not undo each other's growth for ever.
-      for (const scope of this.#options.store.copy.scopes)
+      for (const scope of this.options.store.copy.scopes)
         if (scope.size) this.scopes.grow([[nameOf(scope), scope.size]]);
       this.#stop();
     }
     // The other process may have changed the scopes too.
-    void this.#loadScopes();
+    void this.loadScopes();
   }
 
   /** Tells a new leader what this tab needs, and reads what the former leader has stored. */
   leadChanged(): void {
-    const { store, tabs, catchUps, declared } = this.#options;
+    const { store, tabs, catchUps, declared } = this.options;
     const { sizes } = this.scopes;
     tabs.tell({ kind: 'scopes', declared });
     if (sizes.length > 0) tabs.tell({ kind: 'grow', sizes });
@@ -149,52 +154,45 @@ export class SyncRole {
       case 'scopes':
         for (const name of message.declared) this.scopes.declared.add(name);
         this.scopes.refused.delete(message.changed ?? '');
-        return this.#loadScopes();
+        return this.loadScopes();
       case 'grow':
         this.scopes.grow(message.sizes);
         return this.followScopes();
       case 'refused':
-        return this.#refuse(message.name, new RequestError(message.errors));
+        return this.refuse(message.name, new RequestError(message.errors));
       case 'loading':
-        return this.#options.store.inTurn(() => {
+        return this.options.store.inTurn(() => {
           this.#leaderProgress = message.loading;
           this.#update();
         });
     }
   }
 
-  #loadScopes(): Promise<void> {
-    return this.#options.store.inTurn(() => this.scopes.load().finally(() => this.#update()));
+  loadScopes(): Promise<void> {
+    return this.options.store.inTurn(() => this.scopes.load().finally(() => this.#update()));
   }
 
   /** Call it in a task of the store, so that no batch of rows is half applied. */
   #update(): void {
-    const { tabs, store, status, signal } = this.#options;
+    const { tabs, store, status, signal } = this.options;
     if (signal.aborted) return;
-    if (tabs.isLeader && this.#code.kind === 'loaded') this.#sync(this.#code.openReader);
+    if (tabs.isLeader && this.#code.kind === 'loaded') this.#sync(this.#code.leader);
     else if (tabs.isDecided) this.#follow();
     const lacksRows = this.reader === undefined && store.copy.token === undefined;
     const isLoading = !tabs.isDecided || lacksRows;
     const told = tabs.isLeader ? undefined : this.#leaderProgress;
     status.set({ error: this.#ownRefusal, loading: told ?? (isLoading ? { loaded: 0 } : undefined) });
-    this.#options.updated();
+    this.options.updated();
   }
 
-  #sync(openReader: OpenReader): void {
-    const { autoSync, store } = this.#options;
+  #sync(leader: LeaderSync): void {
     let { reader } = this;
     if (reader === undefined) {
       this.#stop();
-      autoSync?.derived?.lead();
-      reader = this.#newReader(openReader);
+      reader = leader.open();
       this.#activity = { kind: 'syncing', reader };
     }
-    // If the list of added scopes could not be read, the device must not drop their rows.
-    if (!this.scopes.isLoaded)
-      for (const scope of store.copy.scopes) if (!scope.isDerived) this.scopes.assume(nameOf(scope));
-    const { names, sizes } = this.scopes;
-    const room = Math.max(0, syncLimits.scopes - names.length);
-    reader.follow([...names, ...(autoSync?.derived?.names.slice(0, room) ?? [])], sizes);
+    leader.followScopes(reader);
   }
 
   #follow(): void {
@@ -202,7 +200,7 @@ export class SyncRole {
     this.#stop();
     const ended = new AbortController();
     this.#activity = { kind: 'following', ended };
-    void this.#options.catchUps.probe(undefined, ignore, ended.signal);
+    void this.options.catchUps.probe(undefined, ignore, ended.signal);
   }
 
   #stop(): void {
@@ -212,41 +210,8 @@ export class SyncRole {
     this.#activity = { kind: 'idle' };
   }
 
-  #newReader(open: OpenReader): SyncReader {
-    const { storage, store, tabs, autoSync, resolvers, progressed } = this.#options;
-    const reader = open(storage, tabs.entry, {
-      changed: progressed,
-      mutations: resolvers.mutations,
-      answered: async (manifest) => {
-        if (manifest !== undefined) {
-          await store.takeFirstManifest(manifest);
-          resolvers.check(manifest.manifest);
-        }
-        this.hasTried = true;
-        progressed();
-      },
-      refused: (name, error) => {
-        if (JSON.parse(name).isDerived) return autoSync?.derived?.refuse(name, error);
-        tabs.tell({ kind: 'refused', name, errors: error.errors });
-        void this.#refuse(name, error);
-      },
-      interrupted: () => {
-        // The next connection may meet another deploy, which takes the refused scopes.
-        autoSync?.derived?.interrupted();
-        const names = this.scopes.forgetRefusals();
-        for (const changed of names) tabs.tell({ kind: 'scopes', declared: [], changed });
-        if (names.length > 0) void this.#loadScopes();
-      },
-    });
-    reader.status.subscribe(() => {
-      const { loading } = reader.status.get();
-      tabs.tell({ kind: 'loading', loading: loading?.loaded ? loading : undefined });
-    });
-    return reader;
-  }
-
-  #refuse(name: ScopeName, error: RequestError): Promise<void> {
-    const { store } = this.#options;
+  refuse(name: ScopeName, error: RequestError): Promise<void> {
+    const { store } = this.options;
     const hasRows = store.copy.scopes.some((scope) => nameOf(scope) === name);
     const isDropped = this.scopes.refuse(name, error, hasRows);
     return store.inTurn(async () => {
