@@ -94,17 +94,16 @@ export class Refusals {
 }
 
 /** @param until in the milliseconds of `performance.now` */
-export async function sleep(until: number, ...given: readonly (AbortSignal | undefined)[]): Promise<void> {
-  const signals = given.filter((signal) => signal !== undefined);
-  while (until > performance.now() && !signals.some(({ aborted }) => aborted)) {
+export async function sleep(until: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
+  while (until > performance.now() && !signals.some((signal) => signal?.aborted)) {
     await new Promise<void>((resolve) => {
       const end = () => {
         clearTimeout(timer);
-        for (const signal of signals) signal.removeEventListener('abort', end);
+        for (const signal of signals) signal?.removeEventListener('abort', end);
         resolve();
       };
       const timer = setTimeout(end, Math.ceil(until - performance.now()));
-      for (const signal of signals) signal.addEventListener('abort', end);
+      for (const signal of signals) signal?.addEventListener('abort', end);
     });
   }
 }

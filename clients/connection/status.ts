@@ -1,4 +1,5 @@
 /** What an app shows of its synchronization. A connection adds up its collections, and these add up their parts. */
+import { memoized } from '../../common/memoized.ts';
 import { RequestError } from './request-error.ts';
 import { type Store, WritableStore } from './store.ts';
 
@@ -174,11 +175,5 @@ function together(all: readonly NonNullable<SyncStatus['loading']>[]): SyncStatu
   return Number.isNaN(total) ? { loaded } : { loaded, total };
 }
 
-const statuses = new WeakMap<object, Status>();
-
 /** The side of `connection.status` that adapters write to. */
-export function statusOf(connection: object): Status {
-  const status = statuses.get(connection) ?? new Status();
-  statuses.set(connection, status);
-  return status;
-}
+export const statusOf = /* @__PURE__ */ memoized((_connection: object) => new Status());

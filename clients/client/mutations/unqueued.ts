@@ -140,15 +140,16 @@ const leavesDoubt = (error: unknown): boolean =>
 class Attempts {
   readonly #link: OnlineLink;
   readonly #body: object;
-  readonly #headers: Call['request']['headers'];
-  readonly #idempotencyKey: string;
+  readonly #post: (body: object, checkToken: RequestOptions['checkToken']) => Promise<Result | undefined>;
   #isInDoubt = false;
 
   constructor(link: OnlineLink, body: object, { request }: Call, idempotencyKey: string) {
     this.#link = link;
     this.#body = body;
-    this.#headers = request.headers;
-    this.#idempotencyKey = idempotencyKey;
+    this.#post = (json, checkToken) => {
+      const extensions = { ...Reflect.get(json, 'extensions'), idempotencyKey };
+      return askServer(link, { ...json, extensions }, request.headers, checkToken);
+    };
   }
 
   /** Makes up to two attempts. @returns undefined if the server does not answer */
@@ -180,11 +181,6 @@ class Attempts {
     // An attempt has been committed. A replica that lacks it may refuse the repetition, which is then no verdict.
     const repeated = await this.untilAnswered();
     return repeated && tokenIn(repeated) !== undefined ? repeated : lostAnswer;
-  }
-
-  #post(body: object, checkToken: RequestOptions['checkToken']): Promise<Result | undefined> {
-    const extensions = { ...Reflect.get(body, 'extensions'), idempotencyKey: this.#idempotencyKey };
-    return askServer(this.#link, { ...body, extensions }, this.#headers, checkToken);
   }
 
   /** @param isOpen whether an answer settles nothing @returns undefined if no answer settles it within some seconds */
