@@ -35,13 +35,6 @@ export async function isOnline({ connection, user }: OnlineLink): Promise<boolea
 const hasHeard = ({ connection }: OnlineLink, milliseconds: number): boolean =>
   connection.status.get().isConnected && performance.now() - connection.watchdog.heardAt < milliseconds;
 
-/** A socket pings every 15 seconds, so a line that works is not silent for longer than this. */
-const livelyMilliseconds = 20_000;
-
-/** Whether the line has brought bytes lately, and nothing has failed since. */
-export const seemsOnline = ({ connection }: OnlineLink): boolean =>
-  connection.status.get().isConnected && performance.now() - connection.watchdog.aliveAt < livelyMilliseconds;
-
 /** Like `isOnline`, but gives up sooner on a silent network. It is for a caller that has the device's answer. */
 export async function isHeardSoon(link: OnlineLink): Promise<boolean> {
   const { quietMilliseconds } = lineLimits;

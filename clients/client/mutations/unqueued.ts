@@ -15,7 +15,7 @@ import { StorageError } from '../../storage/storage.ts';
 import { resultFrom, tokenIn } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
-import { askServer, isOnline, seemsOnline, whileOnline } from '../link/server-operations.ts';
+import { askServer, isOnline, whileOnline } from '../link/server-operations.ts';
 import { type OperationQueue, queueNameOf } from '../queue/operation-queue.ts';
 import { neverSynced, withSchemaHint } from '../rows/shown-state.ts';
 import { type Call, keysOf } from './draft.ts';
@@ -115,9 +115,9 @@ export async function sendDirect(link: OnlineLink, body: object, call: Call, tri
  * @param cause why the storage is unusable @throws {StorageError} the device is offline, and nothing was sent
  */
 export async function sendFromMemory(link: OnlineLink, body: object, call: Call, cause: unknown): Promise<Result> {
-  // A failed attempt may have arrived, so its user could not safely try again. A doubtful line therefore gets a probe
-  // first, which a working line is spared because it costs a round trip.
-  const isReachable = seemsOnline(link) || (await isOnline(link));
+  // The status notices a lost network only later. Without the probe, a user who has just gone offline would be told
+  // that the outcome is unknown, and could not safely try again.
+  const isReachable = await isOnline(link);
   if (!isReachable || link.signal.aborted) throw unstorable(cause, 'go online, and make it again');
   const attempts = new Attempts(link, body, call, idempotencyKeyOf(keysOf(call)));
   const result = await attempts.untilAnswered();
@@ -136,7 +136,7 @@ const isTemporary = ({ errors }: Result): boolean => errors?.[0]?.extensions?.re
 const leavesDoubt = (error: unknown): boolean =>
   error instanceof RequestError ? error.code === 'OUTCOME_UNKNOWN' : error !== undefined;
 
-/** The attempts at one mutation. They share an idempotency key, so at most one of them counts. */
+/** The attempts at one mutation. They share an idempotency key, so at most one of them is committed. */
 class Attempts {
   readonly #link: OnlineLink;
   readonly #body: object;

@@ -1,4 +1,4 @@
-/** How long a mutation from memory takes, and when it asks first whether the server answers. */
+/** How long a mutation from memory takes, and that it asks first whether the server answers. */
 import { expect, it } from 'vitest';
 import type { Client } from '../../../../clients/client/api/types.ts';
 import { upsert } from '../../adapters/members.ts';
@@ -6,7 +6,7 @@ import { openField, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 
 const roundTrip = 2_000;
-const oneRoundTrip = roundTrip + 200;
+const twoRoundTrips = 2 * roundTrip + 200;
 
 async function openBlocked() {
   const field = await openField();
@@ -26,22 +26,22 @@ function watchVisits(client: Client): () => unknown {
   return () => visits;
 }
 
-it.each([0, 14_000, 100_000])('takes one round trip after a rest of %i ms', async (rest) => {
+it.each([0, 14_000, 100_000])('takes a round trip beside its probe, after a rest of %i ms', async (rest) => {
   const { world, line, client, stored } = await openBlocked();
   line.delay(roundTrip / 2);
   await world.pass(rest);
 
-  expect(codeOf(await world.within(oneRoundTrip, write(client, 'a')))).toBeUndefined();
+  expect(codeOf(await world.within(twoRoundTrips, write(client, 'a')))).toBeUndefined();
   expect((await stored()).visits).toBe(1);
 });
 
-it('shows in its watch after one round trip, beside a watch that it does not change', async () => {
+it('shows in its watch as soon, beside a watch that it does not change', async () => {
   const { world, line, client } = await openBlocked();
   const visits = watchVisits(client);
   client.watch('{ reports { nodes { text } } }', {}, () => undefined);
   await world.pass(1_000);
   line.delay(roundTrip / 2);
-  await world.within(oneRoundTrip, write(client, 'a'));
+  await world.within(twoRoundTrips, write(client, 'a'));
 
   expect(visits()).toBe(1);
 });
@@ -63,15 +63,14 @@ it('waits for a watch whose replica gets the write late', async () => {
 
 type Field = Awaited<ReturnType<typeof openBlocked>>;
 
-it.each<[string, (field: Field) => void, number]>([
-  ['the browser has just gone offline', ({ device }) => device.goOffline(), 0],
-  ['the connections were reset', ({ line }) => line.cut(), 100],
-  ['the line has been silent for longer than its pings explain', ({ line }) => line.freeze(), 21_000],
-])('is not sent if %s', async (_, fail, milliseconds) => {
+it.each<[string, (field: Field) => void]>([
+  ['the browser has just gone offline', ({ device }) => device.goOffline()],
+  ['the connections have just been reset', ({ line }) => line.cut()],
+  ['the network has just fallen silent', ({ line }) => line.freeze()],
+])('is not sent if %s', async (_, fail) => {
   const field = await openBlocked();
   const { world, device, client, stored } = field;
   fail(field);
-  await world.pass(milliseconds);
 
   expect((await write(client, 'a')).errors).toMatchObject([
     { message: expect.stringContaining('was not sent'), extensions: { code: 'STORAGE_FAILED' } },
@@ -79,11 +78,4 @@ it.each<[string, (field: Field) => void, number]>([
   device.goOnline();
   await world.pass(30_000);
   expect((await stored()).visits).toBe(0);
-});
-
-it('may have been committed if the line has only just fallen silent', async () => {
-  const { line, client } = await openBlocked();
-  line.freeze();
-
-  expect(codeOf(await write(client, 'a'))).toBe('OUTCOME_UNKNOWN');
 });

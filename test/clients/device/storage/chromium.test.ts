@@ -59,7 +59,6 @@ it('works online with blocked site data, and fails a mutation offline', async ()
   await expectToWorkOnline(page);
 
   link.cut();
-  await polled(page, () => app.client.status.get().isConnected).toBe(false);
   expect(await page.evaluate(() => app.vote(100))).toMatchObject({
     errors: [{ extensions: { code: 'STORAGE_FAILED' } }],
   });
