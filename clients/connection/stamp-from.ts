@@ -1,4 +1,4 @@
-/** It has a module of its own, because the device client needs it only in its second chunk (V98). */
+/** Makes a stamp from a time. The device client needs that only in its second chunk, so it has a module (V98). */
 
 /** How far a device's clock may be ahead of the site's, if a stamp must be made from it. */
 const margin = 3_600_000;

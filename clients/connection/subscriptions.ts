@@ -129,7 +129,7 @@ export class Subscriptions {
           ended,
         );
       } catch {
-        // The signal has ended, or the server allows no further subscription. The write counts all the same.
+        // The signal has ended, or the server allows no further subscription. The write is committed all the same.
         return;
       } finally {
         seen.abort();

@@ -99,7 +99,7 @@ export function cancelled(write: OutboxWrite): OutboxWrite {
   return isUntried(write) ? asCancelled(write) : { ...write, isCancelling: true };
 }
 
-/** W36. A fence has found that the write has counted. */
+/** W36. A fence has found that the write was committed. */
 export const verdictOnTakenKey = (error: RequestError): Verdict => ({
   kind: 'accepted',
   token: tokenOfError(error),
