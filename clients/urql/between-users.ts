@@ -2,11 +2,12 @@
 import {
   type Client,
   makeOperation,
+  makeResult,
   type Operation,
   type OperationResult,
   type OperationResultSource,
 } from '@urql/core';
-import { fromValue, lazy, map, mergeMap, onEnd, pipe, type Source } from 'wonka';
+import { fromValue, lazy, map, merge, mergeMap, onEnd, pipe, type Source, subscribe } from 'wonka';
 import { isDevelopment } from '../connection/development.ts';
 
 /** By the `extensions` of each blank result, which Graphcache passes on as they are: waits until the blank is over. */
@@ -84,18 +85,22 @@ interface FormerData {
   isCacheOutdated(key: number): boolean;
   /** Whether any data that the cache has for the query are a former user's. */
   hasOnlyFormerData(key: number): boolean;
+  /** Emits when a known user gives way to another. */
+  readonly departures: Source<void>;
 }
 
-/** A `cache-only` query must not go past the cache, so a former user's result becomes a miss. */
-function withoutFormerData(results: Results, former: FormerData): Results {
+/** A `cache-only` query must not go past the cache, so a former user's result becomes a miss, also on screen. */
+function withoutFormerData(operation: Operation, results: Results, former: FormerData): Results {
   function screened(result: OperationResult): OperationResult {
     const isFormer = result.data && former.hasOnlyFormerData(result.operation.key);
     return isFormer ? { ...result, data: null, error: undefined, extensions: undefined } : result;
   }
   const toPromise = () => results.toPromise().then(screened);
-  const subscribe: Results['subscribe'] = (listener) => results.subscribe((result) => listener(screened(result)));
+  const miss = () => makeResult(operation, { data: null });
+  const source = merge([pipe(results, map(screened)), pipe(former.departures, map(miss))]);
+  const listen: Results['subscribe'] = (listener) => pipe(source, subscribe(listener));
   const then: Results['then'] = (resolve, reject) => toPromise().then(resolve, reject);
-  return Object.assign(pipe(results, map(screened)), { toPromise, subscribe, then });
+  return Object.assign(source, { toPromise, subscribe: listen, then });
 }
 
 /** An app that takes the advice has a new urql `Client` for each user, so the device client's connection is noted. */
@@ -117,7 +122,8 @@ export function warnOfGraphcache(connection: object): void {
 export function showLoadingBetweenUsers(urql: Client, former: FormerData): void {
   const execute = urql.executeRequestOperation.bind(urql);
   function executeForPresentUser(operation: Operation): Results {
-    if (operation.context.requestPolicy === 'cache-only') return withoutFormerData(execute(operation), former);
+    const isCacheOnly = operation.context.requestPolicy === 'cache-only';
+    if (isCacheOnly) return withoutFormerData(operation, execute(operation), former);
     return execute(former.isCacheOutdated(operation.key) ? pastCache(operation) : operation);
   }
   function executeRequestOperation(operation: Operation) {

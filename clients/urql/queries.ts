@@ -1,5 +1,6 @@
 /** Keeps urql's queries live, and tells urql their results. */
 import type { Client, Operation, OperationResult } from '@urql/core';
+import { makeSubject, type Source } from 'wonka';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
@@ -26,6 +27,8 @@ export class Queries {
   readonly #watched = new Set<Query>();
   readonly #rewriteLater: (result: Result) => Promise<void>;
   #cache: CacheKind = 'none';
+  readonly #departures = makeSubject<void>();
+  readonly departures: Source<void> = this.#departures.source;
   #userChanges = 0;
   #hasFormerUser = false;
   #isScheduled = false;
@@ -280,6 +283,7 @@ export class Queries {
     this.#hasFormerUser ||= wasKnown;
     if (wasKnown && this.#cache === 'normalized') warnOfGraphcache(this.#client.connection);
     this.#forget();
+    if (wasKnown) this.#departures.next();
     for (const query of answered) {
       query.stop();
       query.isOutdated = query.isMounted;

@@ -275,6 +275,20 @@ describe.each(['replaced', 'document', 'normalized'])("what urql's %s cache keep
     },
   );
 
+  it('leaves a cache-only hook that stays mounted', async () => {
+    const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
+    app.unmount('list');
+    await settled();
+    mountWith('list', 'cache-only');
+    await settled();
+    expect(app.takeFrames().get('list')?.some(isOfAnn)).toBe(true);
+
+    await changeTo('bob');
+    await pass(10_000);
+
+    expect(app.takeFrames().get('list')?.slice(-1).map(isOfAnn)).toEqual([false]);
+  });
+
   it("gives a cache-only read the next user's own result", async () => {
     const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
     await changeTo('bob');
