@@ -43,7 +43,8 @@ export interface Stage extends AsyncDisposable {
 export async function buildExample(): Promise<string> {
   const built = await mkdtemp(join(tmpdir(), 'tideline-inspections-'));
   await run(process.execPath, ['scripts/build.js', 'package'], { cwd: root });
-  await run(process.execPath, ['node_modules/vite/bin/vite.js', 'build', '--outDir', built], {
+  // Vite refuses two builds of a project at once. Two test files may overlap, and each has its own output folder.
+  await run(process.execPath, ['node_modules/vite/bin/vite.js', 'build', '--bypass-lock', '--outDir', built], {
     cwd: example,
     env: { ...process.env, NODE_ENV: 'production' },
   });
