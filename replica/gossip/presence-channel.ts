@@ -10,6 +10,8 @@ export interface PresenceHandlers {
 export interface PresenceChannel {
   /** Never throws, and never waits for a connection. @param to a replica's name; undefined: all replicas */
   send(to: string | undefined, bytes: Uint8Array): void;
+  /** Whether it is known that no replica listens under this name. Never rejects: without a connection, it is false. */
+  isAbsent(name: string): Promise<boolean>;
   /** Hands over what was sent, if that is possible at once, and releases everything. */
   close(): Promise<void>;
 }

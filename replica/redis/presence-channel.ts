@@ -19,12 +19,15 @@ export interface RedisPresenceOptions {
   readonly logger: Logger;
 }
 
+/** Receivers ignore a message that they cannot decode. */
+const probe = Buffer.from('?');
+
 export class RedisPresenceChannel implements PresenceChannel {
   readonly #options: RedisPresenceOptions;
   readonly #name: string;
   readonly #handlers: PresenceHandlers;
   #state: 'unsubscribed' | 'subscribing' | 'subscribed' = 'unsubscribed';
-  #lastSent: Promise<void> | undefined;
+  #lastSent: Promise<unknown> | undefined;
   #hasWarned = false;
 
   constructor(options: RedisPresenceOptions, name: string, handlers: PresenceHandlers) {
@@ -49,6 +52,14 @@ export class RedisPresenceChannel implements PresenceChannel {
     const message = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const channel = to === undefined ? keys.presence : keys.presenceTo(to);
     this.#lastSent = sender.publish(channel, message).catch((error: unknown) => this.#failed(error));
+  }
+
+  /** PUBLISH counts the receivers. PUBSUB NUMSUB would need a right that the documented user of Redis lacks. */
+  async isAbsent(name: string): Promise<boolean> {
+    const { keys, sender } = this.#options;
+    if (!this.#isConnected) return false;
+    const receivers = await sender.publish(keys.presenceTo(name), probe).catch(() => undefined);
+    return receivers === 0;
   }
 
   async close(): Promise<void> {

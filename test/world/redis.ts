@@ -13,6 +13,7 @@ type Topic = 'transfers' | 'presence';
 interface Subscriber {
   readonly topic: Topic;
   readonly name: string;
+  readonly connection: Connection;
   hear(bytes: Uint8Array): void;
 }
 
@@ -38,7 +39,7 @@ export class SiteRedis extends RedisHost {
     };
     const subscribe = (topic: Topic, name: string, received: Subscriber['hear']) => {
       const hear = (bytes: Uint8Array) => process.timers.after(1, () => connection.isSubscribed && received(bytes));
-      const subscriber = { topic, name, hear };
+      const subscriber = { topic, name, connection, hear };
       this.#subscribers.add(subscriber);
       return async () => void this.#subscribers.delete(subscriber);
     };
@@ -46,6 +47,7 @@ export class SiteRedis extends RedisHost {
     const usage: Usage = {
       add: (kind, client, amount, seconds) => request(() => this.#count(`${kind} ${client}`, amount, seconds)),
     };
+    const isAbsent = (name: string) => request(() => !this.#isListening(name)).catch(() => false);
     return {
       leases,
       usage,
@@ -57,6 +59,7 @@ export class SiteRedis extends RedisHost {
         connection.watch((isConnected) => isConnected && process.timers.after(5, () => handlers.connected()));
         return {
           send: (to, bytes) => void publish('presence', to, bytes).catch(() => {}),
+          isAbsent,
           close: subscribe('presence', name, (bytes) => handlers.received(bytes)),
         };
       },
@@ -66,6 +69,11 @@ export class SiteRedis extends RedisHost {
   #publish(topic: Topic, to: string | undefined, bytes: Uint8Array): void {
     for (const subscriber of this.#subscribers)
       if (subscriber.topic === topic && (to === undefined || subscriber.name === to)) subscriber.hear(bytes);
+  }
+
+  #isListening(replica: string): boolean {
+    const named = [...this.#subscribers].filter(({ topic, name }) => topic === 'presence' && name === replica);
+    return named.some(({ connection }) => connection.isSubscribed);
   }
 
   #count(key: string, amount: number, seconds: number): { total: number; milliseconds: number } {

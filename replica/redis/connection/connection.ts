@@ -108,8 +108,9 @@ export class Connection {
     return this.#isSharded ? 'SPUBLISH' : 'PUBLISH';
   }
 
-  async publish(channel: string, message: Buffer): Promise<void> {
-    await this.redis.sendCommand(new Publish(this.publishCommand, channel, message));
+  /** @returns the number of receivers. A cluster before Redis 7 counts only those at one node. */
+  async publish(channel: string, message: Buffer): Promise<number> {
+    return Number(await this.redis.sendCommand(new Publish(this.publishCommand, channel, message)));
   }
 
   async subscribe(channels: Iterable<string>): Promise<void> {

@@ -4,6 +4,7 @@ import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import type { OpenPresenceChannel, PresenceChannel } from '../../../replica/gossip/presence-channel.ts';
 import { withinTime } from '../../traffic/within-time.ts';
 import { type Call, callSchema, type Reply, replySchema } from './calls.ts';
+import { gone } from './tunnel.ts';
 
 const messageSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('call'), number: z.int(), from: z.string(), call: callSchema }),
@@ -33,7 +34,11 @@ export class Relay {
     this.#channel = openChannel(name, { connected, received: (bytes) => void this.#receive(messageIn(bytes)) });
   }
 
-  /** @returns undefined if that replica does not answer */
+  /**
+   * A client that is between two reads when its replica stops has missed the closure, and learns of it here. The call
+   * is sent first, because some services of Redis count receivers inexactly.
+   * @returns `gone` if that replica has left; undefined if it does not answer for another reason
+   */
   async call(replica: string, call: Call): Promise<Reply | undefined> {
     this.#calls += 1;
     const number = this.#calls;
@@ -41,7 +46,8 @@ export class Relay {
     this.#send(replica, { kind: 'call', number, from: this.#name, call });
     const isAnswered = await withinTime(reply, (call.read?.waitMilliseconds ?? 0) + tunnelLimits.relayMilliseconds);
     this.#callersByNumber.delete(number);
-    return isAnswered ? await reply : undefined;
+    if (isAnswered) return reply;
+    return (await this.#channel.isAbsent(replica)) ? gone : undefined;
   }
 
   async close(): Promise<void> {

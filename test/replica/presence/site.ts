@@ -48,7 +48,7 @@ export class TestReplica {
       openChannel: (name, handlers) => {
         this.channel = { name, handlers };
         timers.after(1, () => handlers.connected());
-        return { send: (to, bytes) => site.send(this, to, bytes), close: async () => {} };
+        return { send: (to, bytes) => site.send(this, to, bytes), isAbsent: async () => false, close: async () => {} };
       },
     });
   }

@@ -49,6 +49,7 @@ async function useAll(url: string): Promise<void> {
   await subscription[Symbol.asyncDispose]();
   await using echo = presenceEcho(one);
   await echo.comes('a member');
+  expect([await echo.isAbsent('a'), await echo.isAbsent('b')]).toEqual([false, true]);
   const chunks = { name: 'a'.repeat(32), chunks: 9 };
   for (let index = 0; index < chunks.chunks; index += 1)
     await one.snapshots.putChunk(chunks.name, index, Buffer.from('chunk'), 60_000);

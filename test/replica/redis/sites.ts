@@ -76,6 +76,7 @@ export function presenceEcho({ openPresenceChannel }: RedisSite) {
         for (const to of [undefined, 'a']) channel.send(to, Buffer.from(`${text} to ${to ?? 'all'}`));
         return heard.has(`${text} to all`) && heard.has(`${text} to a`);
       }),
+    isAbsent: (name: string) => channel.isAbsent(name),
     [Symbol.asyncDispose]: () => channel.close(),
   };
 }

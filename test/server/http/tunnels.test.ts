@@ -65,6 +65,24 @@ it.each([{ closes: true }, { write: { offset: 99, text: '' } }, { read: after(2)
   },
 );
 
+it.each(['stop', 'kill'] as const)('L88: after a %s of its replica, another one closes the tunnel', async (end) => {
+  const { id } = await open();
+
+  await site.at(0)[end]();
+
+  expect(await post({ id, read: after(1) })).toMatchObject({ status: 200, data: [gone] });
+});
+
+it('L88: a replica that is cut from Redis does not call the tunnel of another one closed', async () => {
+  allowAnswer(503, '/graphql');
+  const { id } = await open();
+
+  site.at(1).cutFromRedis();
+
+  expect((await post({ id, read: after(0) })).status).toBe(503);
+  expect((await post({ id, read: after(0) }, { replica: 0 })).data).toEqual([acknowledged]);
+});
+
 it('a tunnel counts as a socket until it is abandoned', async () => {
   allowAnswer(503, '/graphql');
   await open();

@@ -6,7 +6,6 @@ import { Connection, joinRoom } from '../../../../clients/presence/presence.ts';
 import { TidelineProvider } from '../../../../clients/yjs/provider.ts';
 import { answerFetch } from '../../../../server/http/fetch.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
-import { allowAnswer } from '../../../servers/failure-guard.ts';
 import type { ProxyBehaviour } from '../../../world/network/proxy.ts';
 import { newMember, votesOn } from '../site.ts';
 import { appOptions, vote } from '../site-app.ts';
@@ -201,8 +200,6 @@ it('W28: takes a renewed token, reports an expired token, and shows the next use
 });
 
 it.each(['kill', 'stop'] as const)('goes on at the other replica after a %s', async (end) => {
-  // The other replica cannot pass a call on to the tunnel of the killed replica.
-  if (end === 'kill') allowAnswer(503, '/graphql');
   await using scene = await openScene(buffering);
   const { world, site, proxy } = scene;
   proxy.upstream.leadTo(site.at(0));
