@@ -138,6 +138,16 @@ describe('files', () => {
     expect(faults).toEqual([]);
   });
 
+  // The compiler turns a public static field into a static block. One such block fails a whole React Native build.
+  it('of the product have no static blocks, which the Babel preset of React Native cannot compile', () => {
+    const staticBlock = /^ *(?:(?:public|protected|private) )?static (?:\{|(?:override )?(?:readonly )?\w+ *[=:])/m;
+    const faults = product.flatMap((file) => {
+      const found = isBeside(file) ? null : staticBlock.exec(withoutComments(file));
+      return found === null ? [] : [`${file.path} has "${found[0].trim()}": use a static method or a #private field`];
+    });
+    expect(faults).toEqual([]);
+  });
+
   it('do not silence the compiler or the linter', () => {
     const silencer = /@ts-(?:ignore|expect-error|nocheck)|biome-ignore|\bas unknown as\b|\bas any\b|\bas never\b/;
     // A test of types shows with @ts-expect-error that a mistake is an error in the editor.
