@@ -6,6 +6,7 @@
  *      └────change─────┘  └──────────claim, verdict───────────┘
  */
 
+import { memoized } from '../../common/memoized.ts';
 import type { Connection } from '../connection/connection.ts';
 import { clockOf } from '../connection/device-clock.ts';
 import type { EditMoment } from '../connection/moments.ts';
@@ -28,8 +29,6 @@ import { type OpenedStore, WriteStores } from './write-stores.ts';
 
 /** For so many milliseconds, other tabs leave a new write to its own tab, which knows all writes before it. */
 const headStart = 250;
-
-const outboxes = new WeakMap<Connection, Outbox>();
 
 export class Outbox implements SenderHost {
   readonly connection: Connection;
@@ -58,10 +57,11 @@ export class Outbox implements SenderHost {
   /** Ends when the connection is disposed of. */
   #lifetime: AbortSignal | undefined;
 
+  /** This field is private because a public one compiles to a static block, which React Native cannot bundle. */
+  static readonly #of = memoized((connection: Connection): Outbox => new Outbox(connection));
+
   static of(connection: Connection): Outbox {
-    const outbox = outboxes.get(connection) ?? new Outbox(connection);
-    outboxes.set(connection, outbox);
-    return outbox;
+    return Outbox.#of(connection);
   }
 
   private constructor(connection: Connection) {

@@ -10,7 +10,10 @@ export interface PresenceHandlers {
 export interface PresenceChannel {
   /** Never throws, and never waits for a connection. @param to a replica's name; undefined: all replicas */
   send(to: string | undefined, bytes: Uint8Array): void;
-  /** Whether it is known that no replica listens under this name. Never rejects: without a connection, it is false. */
+  /**
+   * Tells a replica that has left from one that is only slow. The result is true if the message broker reports that
+   * no replica is subscribed under this name. It is false if one is, or if the broker cannot be reached.
+   */
   isAbsent(name: string): Promise<boolean>;
   /** Hands over what was sent, if that is possible at once, and releases everything. */
   close(): Promise<void>;

@@ -19,7 +19,7 @@ export interface RedisPresenceOptions {
   readonly logger: Logger;
 }
 
-/** Receivers ignore a message that they cannot decode. */
+/** `isAbsent` publishes this message only to count subscribers. It is not valid on the channel, so they drop it. */
 const probe = Buffer.from('?');
 
 export class RedisPresenceChannel implements PresenceChannel {
@@ -54,7 +54,10 @@ export class RedisPresenceChannel implements PresenceChannel {
     this.#lastSent = sender.publish(channel, message).catch((error: unknown) => this.#failed(error));
   }
 
-  /** PUBLISH counts the receivers. PUBSUB NUMSUB would need a right that the documented user of Redis lacks. */
+  /**
+   * Redis answers PUBLISH with the number of subscribers, so a probe reveals whether the replica still listens. The
+   * direct command, PUBSUB NUMSUB, is not among those that the manual tells operators to allow in their Redis ACL.
+   */
   async isAbsent(name: string): Promise<boolean> {
     const { keys, sender } = this.#options;
     if (!this.#isConnected) return false;

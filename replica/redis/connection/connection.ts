@@ -108,7 +108,10 @@ export class Connection {
     return this.#isSharded ? 'SPUBLISH' : 'PUBLISH';
   }
 
-  /** @returns the number of receivers. A cluster before Redis 7 counts only those at one node. */
+  /**
+   * @returns how many subscribers received the message. The number may be too low in a cluster before Redis 7, where
+   * it covers only the subscribers of the node that took the command.
+   */
   async publish(channel: string, message: Buffer): Promise<number> {
     return Number(await this.redis.sendCommand(new Publish(this.publishCommand, channel, message)));
   }

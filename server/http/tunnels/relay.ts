@@ -35,8 +35,9 @@ export class Relay {
   }
 
   /**
-   * A client that is between two reads when its replica stops has missed the closure, and learns of it here. The call
-   * is sent first, because some services of Redis count receivers inexactly.
+   * A client that had no request open when its replica stopped does not know that its tunnel is closed, so the reply
+   * tells it. We check for absence only after a call times out: some Redis services count too few subscribers, and an
+   * earlier check would close working tunnels there.
    * @returns `gone` if that replica has left; undefined if it does not answer for another reason
    */
   async call(replica: string, call: Call): Promise<Reply | undefined> {
