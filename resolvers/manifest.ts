@@ -37,6 +37,8 @@ export interface ManifestObject {
   /** Those of `serverOnly` that are non-null. Released clients pass over it. */
   readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
+  /** V81. The type of a collection does not implement `Node`, because of its own `id`. Released clients pass over it. */
+  readonly lacksNode?: true;
   /** V77. The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
   readonly shared?: ByName<{ readonly output: ManifestOutput; readonly property?: string | undefined }>;
   /** Besides the one that `is` implies. */

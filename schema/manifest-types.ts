@@ -32,7 +32,9 @@ import {
 import { scalars } from '../resolvers/scalars.ts';
 import { hasSharedResolvers, isCustomField, sharingOf } from './extension.ts';
 import { defaultOf } from './graphql-versions.ts';
+import { hasGlobalId } from './own-ids.ts';
 import { isPendingField } from './pending-fields.ts';
+import { implementsNode } from './types/node.ts';
 
 type Field = GraphQLField<unknown, unknown>;
 
@@ -161,7 +163,7 @@ class TypeList {
       };
     }
     const isCustom = all.every(isCustomField);
-    const isNode = type.getInterfaces().some(({ name }) => name === this.#names.builtIn('Node'));
+    const isNode = hasGlobalId(type, this.#names);
     const interfaces = type.getInterfaces().filter(({ name }) => isCustom || name !== this.#names.builtIn('Node'));
     const serverOnly = all.filter((field) => this.#isClosed(field.type) || (!isCustom && isCustomField(field)));
     return {
@@ -169,6 +171,7 @@ class TypeList {
       ...(serverOnly.length > 0 && { serverOnly: serverOnly.map(({ name }) => name) }),
       ...nonNullOf(serverOnly),
       ...(isCustom ? { is: 'custom' } : isNode && { is: 'node' }),
+      ...(isNode && !implementsNode(type, this.#names) && { lacksNode: true }),
       ...(interfaces.length > 0 && { interfaces: interfaces.map((one) => this.#spelt(one)) }),
       ...((isCustom || isNode) && this.shared(all)),
     };

@@ -16,6 +16,7 @@ import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
+import { allowOwnIds } from './own-ids.ts';
 import { paceLists } from './paced-lists.ts';
 import { addPendingFields } from './pending-fields.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
@@ -87,7 +88,7 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
     const names = new ApiNames(definitions.collections, own.keys);
     addGenerated(builder, definitions, names);
     own.addHeldFields();
-    const schema = schemaOf(builder, names);
+    const schema = allowOwnIds(schemaOf(builder, names), definitions.collections, names);
     prepareCustomFields(schema, generatedSchema(definitions, names), names);
     return withoutPrivateCollections(schema, definitions.collections, names);
   } catch (cause) {

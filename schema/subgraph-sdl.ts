@@ -4,6 +4,7 @@ import type { CollectionDefinition, Definitions } from '../definitions/definitio
 import { genericRootFields } from '../definitions/generic-names.ts';
 import { appSchema, namesOf, rootsOf } from './app-schema.ts';
 import { narrowedSchema } from './narrowed-schema.ts';
+import { implementsNode } from './types/node.ts';
 
 /**
  * 2.4 is the first version with subscriptions. Composition knows these directives except `@oneOf`; code generators know
@@ -34,7 +35,11 @@ export function subgraphSdl(schema: GraphQLSchema, definitions: Definitions): st
   const shown = withoutOwnFields(appSchema(schema), definitions);
   const roots = new Map(Array.from(rootsOf(shown).keys(), (root) => [root.name, Object.keys(root.getFields()).length]));
   const entities = new Set(entityCollections(definitions).map(({ type }) => type));
-  const [keys, shareable] = [directivesIn('@key(fields: "id") @key(fields: "_id")'), directivesIn('@shareable')];
+  const bothKeys = directivesIn('@key(fields: "id") @key(fields: "_id")');
+  const storedKey = directivesIn('@key(fields: "_id")');
+  const shareable = directivesIn('@shareable');
+  // `_entities` cannot find a document by an `id` that is a number, or null.
+  const keysOf = (type: string) => (implementsNode(schema.getType(type), namesOf(schema)) ? bothKeys : storedKey);
   // A root type may have had only built-in fields.
   const unlessEmpty = ({ name }: Pick<NamedTypeNode, 'name'>) => (roots.get(name.value) === 0 ? null : undefined);
   const marked = visit(parse(printSchema(shown), { noLocation: true }), {
@@ -42,7 +47,7 @@ export function subgraphSdl(schema: GraphQLSchema, definitions: Definitions): st
     ObjectTypeDefinition: (type) =>
       roots.has(type.name.value)
         ? unlessEmpty(type)
-        : { ...type, directives: entities.has(type.name.value) ? keys : shareable },
+        : { ...type, directives: entities.has(type.name.value) ? keysOf(type.name.value) : shareable },
   });
   return `${preamble}\n\n${print(marked)}`;
 }

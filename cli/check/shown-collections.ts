@@ -85,8 +85,12 @@ function definedIn(schema: GraphQLSchema): readonly ShownCollection[] {
   });
 }
 
-const isNode = (type: GraphQLNamedType): boolean =>
-  isObjectType(type) && type.getInterfaces().some(({ name }) => ['Node', otherName('builtIn', 'Node')].includes(name));
+/** Whether a type has a global id. V81. With an `id` of its own, the type of a collection may not implement `Node`. */
+function isNode(type: GraphQLNamedType): boolean {
+  if (!isObjectType(type)) return false;
+  if (['_id', otherName('derived', 'id')].every((name) => name in type.getFields())) return true;
+  return type.getInterfaces().some(({ name }) => ['Node', otherName('builtIn', 'Node')].includes(name));
+}
 
 /** The type of a defined collection leads to the same document in the generic API. */
 const isTyped = (type: GraphQLObjectType): boolean => 'document' in type.getFields();

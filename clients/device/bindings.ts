@@ -87,8 +87,8 @@ export function bindResolvers(api: Api): void {
   const { names } = manifest;
   bind(schema.getQueryType(), {
     [names.viewer]: [() => principal, members('subject')],
-    [names.node]: (_, { id }: { id: string }, context) => nodeOf(id, context),
-    [names.nodes]: (_, { ids }: { ids: string[] }, context) => ids.map((id) => nodeOf(id, context)),
+    [names.node]: (_, { id }: { id: string }, context) => nodeOf(id, context, api),
+    [names.nodes]: (_, { ids }: { ids: string[] }, context) => ids.map((id) => nodeOf(id, context, api)),
   });
   for (const definition of definitions.collections) {
     bindGenerated(api, definition.type, documentBindings(definition, api));
@@ -100,11 +100,16 @@ export function bindResolvers(api: Api): void {
     if ('is' in type && type.is === 'attachment') bind(schema.getType(name), members(...Object.keys(type.fields)));
 }
 
-function nodeOf(globalId: string, { definitions, reader }: SharedContext): TypedDocument | undefined {
+function nodeOf(
+  globalId: string,
+  { definitions, reader }: SharedContext,
+  { manifest }: Api,
+): TypedDocument | undefined {
   const name = decodeGlobalId(globalId);
   if (name === undefined && !globalId.startsWith('attachment_')) return undefined;
   const definition = name?.view === 'typed' && definitions.get(name.collection);
   if (!definition) throw needsServer('this node');
+  if ('lacksNode' in Object(manifest.types[definition.type])) return undefined;
   const document = reader.get(name.collection, name.id);
   return document && { definition, document };
 }

@@ -116,7 +116,8 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     const mark = marksPending(type) && { _pending: 'Boolean!' };
     const fields = () => mapMembers({ ...type.fields, ...shared, ...mark }, outputOf);
     if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
-    const implied = type.is === 'node' || type.is === 'attachment' ? [manifest.names.Node] : [];
+    const isNode = type.is === 'node' ? !type.lacksNode : type.is === 'attachment';
+    const implied = isNode ? [manifest.names.Node] : [];
     const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));
     return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is, nonNull: type.nonNull } });
   }

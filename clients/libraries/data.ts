@@ -31,7 +31,9 @@ export function withValueAt<Data>(data: Data, [step, ...rest]: Path, value: unkn
 /** Of a document, or of the document of an edge. */
 export function idOf(item: unknown): unknown {
   const document = memberOf(item, 'node') ?? item;
-  return memberOf(document, 'id') ?? memberOf(document, '_id');
+  const id = memberOf(document, 'id') ?? memberOf(document, '_id');
+  // Each type counts its own numbers, and a list of a union has several types.
+  return typeof id === 'number' ? `${memberOf(document, '__typename')}:${id}` : id;
 }
 
 export interface Part {

@@ -45,9 +45,9 @@ export function createRelayEnvironment(client: OperationClient, options: RelayOp
   return new LiveEnvironment(client, { ...options, getDataID, store });
 }
 
-/** Relay's default, which it does not export. */
+/** Relay's default, which it does not export. Relay refuses an id that is a number, and other types may have the same. */
 const usualId: NonNullable<RelayOptions['getDataID']> = ({ id }, type) =>
-  id ?? (type === 'Viewer' ? 'client:root:viewer' : undefined);
+  typeof id === 'number' ? `${type}:${id}` : (id ?? (type === 'Viewer' ? 'client:root:viewer' : undefined));
 
 type Sink = Parameters<Parameters<typeof relay.Observable.create<GraphQLResponse>>[0]>[0];
 

@@ -7,7 +7,6 @@ import {
   getNamedType,
   type InlineFragmentNode,
   isAbstractType,
-  isInterfaceType,
   isObjectType,
   Kind,
   type NameNode,
@@ -21,6 +20,7 @@ import { identityKey } from '../../common/identity-key.ts';
 import { invariant } from '../../common/invariant.ts';
 import { memoized } from '../../common/memoized.ts';
 import { ApiNames } from '../../definitions/api-names.ts';
+import { hasGlobalId } from '../../schema/own-ids.ts';
 
 const named = (value: string): NameNode => ({ kind: Kind.NAME, value });
 
@@ -35,7 +35,6 @@ function withSelection(node: FieldNode | OperationDefinitionNode, ...added: read
 export function withIdentities(schema: GraphQLSchema, document: DocumentNode): DocumentNode {
   const { names } = schema.extensions;
   invariant(names instanceof ApiNames, 'a schema has its names');
-  const nodeType = schema.getType(names.builtIn('Node'));
   // V81. The app may have taken the name `id`.
   const identityIn = memoized(
     ({ name }: GraphQLObjectType): InlineFragmentNode => ({
@@ -48,7 +47,7 @@ export function withIdentities(schema: GraphQLSchema, document: DocumentNode): D
   const identified = (field: FieldNode) => {
     const type = getNamedType(types.getType());
     const possible = isAbstractType(type) ? schema.getPossibleTypes(type) : [type].filter(isObjectType);
-    const nodes = possible.filter((one) => isInterfaceType(nodeType) && schema.isSubType(nodeType, one));
+    const nodes = possible.filter((one) => hasGlobalId(one, names));
     return nodes.length > 0 ? withSelection(field, ...nodes.map(identityIn)) : undefined;
   };
   const visitor = visitWithTypeInfo(types, {
