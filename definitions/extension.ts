@@ -274,6 +274,11 @@ export interface ResolverTools<Collections extends Sources> extends Pick<Writer<
   get<Name extends keyof Collections>(collection: Name, id: Maybe<string>): DocumentOf<Collections[Name]> | undefined;
   /** What the field `id` shows for the document with this `_id`. */
   globalId(collection: keyof Collections, id: string): string;
+  /**
+   * A URL that an `<img>` can show, also offline and before the upload. It does not last, so never store it.
+   * @param id of an attachment @returns null without an id, or if the caller may not use the file
+   */
+  fileUrl(id: Maybe<string>): string | null;
 }
 
 export interface MutationTools<Collections extends Sources>
@@ -295,6 +300,10 @@ export interface ExtensionTools<Collections extends Sources> {
   ): (parent: Declared<Parent>, args: Declared<Args>, context: OperationContext, info: object) => Result;
   /** Lets the type of a collection implement an interface of yours. */
   implement(type: Collections[keyof Collections]['type'], implemented: { readonly kind: 'Interface' }): void;
+  /** Adds a scalar for files in arguments. A resolver gets the id of an attachment. @param name `Upload` by default */
+  uploadScalar(name?: string): PothosSchemaTypes.ScalarRef<BuilderTypes<Collections>, never, string>;
+  /** Like the tool `fileUrl` of shared resolvers. */
+  fileUrl(context: OperationContext, id: Maybe<string>): string | null;
   reader(context: OperationContext): Reader<Collections>;
   /**
    * Writes in the transaction of the operation, which is committed once all its fields have succeeded.
@@ -352,6 +361,8 @@ interface SchemaTypes<Collections extends Sources> extends ResolverTypes {
     [Name in keyof Collections as `${Collections[Name]['type']}Filter`]: SentFilter<Collections[Name]['type']>;
   };
 }
+
+type BuilderTypes<Collections extends Sources> = PothosSchemaTypes.ExtendDefaultTypes<SchemaTypes<Collections>>;
 
 /** Pothos plugins for custom resolvers, and their options. */
 export type BuilderOptions<Collections extends Sources> = Partial<

@@ -6,7 +6,7 @@ import type { DefinedCollections, Definitions } from '../definitions/definitions
 import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { FilterOfMany, RequestOfMany, RequestResult } from '../replica/transaction.ts';
-import type { AttachmentReader } from '../uploads/records/attachments.ts';
+import type { AttachmentReader, Attachments } from '../uploads/records/attachments.ts';
 import type { DeviceOperation, NewId } from './device-operation.ts';
 import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
@@ -42,6 +42,7 @@ export interface SharedContext {
   readonly principal: Principal;
   readonly definitions: SharedDefinitions;
   readonly reader: SharedReader;
+  readonly attachments: Pick<Attachments, 'fileUrl'>;
   readonly turns: Pick<OperationTurns, 'run' | 'runNow'>;
   readonly memory: Omit<RequestMemory, 'share'>;
   readonly transaction?: SharedTransaction | undefined;

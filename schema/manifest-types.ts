@@ -35,6 +35,7 @@ import { defaultOf } from './graphql-versions.ts';
 import { hasGlobalId } from './own-ids.ts';
 import { isPendingField } from './pending-fields.ts';
 import { implementsNode } from './types/node.ts';
+import { isUploadScalar } from './upload-scalar.ts';
 
 type Field = GraphQLField<unknown, unknown>;
 
@@ -129,6 +130,8 @@ class TypeList {
   #described(type: GraphQLNamedType): ManifestType {
     const { builtIn } = this.#names;
     if (this.#isClosed(type)) return { opaque: true };
+    // A device passes the ids of files on as they are. So does a released one, which knows no scalar of this name.
+    if (isScalarType(type) && isUploadScalar(type)) return { scalar: 'Upload' };
     if (isScalarType(type)) return { scalar: Object.keys(scalars).find((name) => builtIn(name) === type.name) ?? '' };
     if (isEnumType(type))
       return {

@@ -46,6 +46,7 @@ import { addTransaction } from './types/transaction.ts';
 import { addUndo } from './types/undo.ts';
 import { addViewer } from './types/viewer.ts';
 import { addWriting } from './types/writing.ts';
+import { acceptUploads, addUploadScalar } from './upload-scalar.ts';
 
 /** The description of the schema, which documentation explorers show first. */
 const description = `Begin with \`collections\`: it lists the collections that have documents. \`documents\` reads any of them, page by page, and
@@ -62,6 +63,7 @@ export function buildSchema(definitions: Definitions, issueToken = withoutServer
   schema.description = description;
   addClientMutationIds(schema);
   addPendingFields(schema, definitions);
+  acceptUploads(schema);
   addDeviceOperations(schema);
   profileFields(schema);
   paceLists(schema);
@@ -81,6 +83,7 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
     const tools = {
       ...extensionTools,
       implement: addInterface.bind(undefined, builder),
+      uploadScalar: addUploadScalar.bind(undefined, builder),
       issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
     };
     const documentTypes = definitions.collections.map(({ type }) => type);

@@ -18,6 +18,7 @@ import {
   type Attachments,
   attachmentsPath,
   type FetchEvent,
+  fileUrlMark,
   resumablePath,
 } from './records/attachments.ts';
 import { type ImageBox, parametersOf } from './records/image-box.ts';
@@ -141,6 +142,10 @@ export class AttachmentService implements Attachments {
     ];
     const plain = this.#urlOf(`${attachmentsPath}/${attachment.id}`);
     return parameters.length === 0 ? plain : `${plain}?${parameters.join('&')}`;
+  }
+
+  fileUrl(attachment: Attachment, principal: Principal): string {
+    return this.url(attachment, principal) + fileUrlMark;
   }
 
   /** The URL of an upload that can be resumed, in the form of `url`. */

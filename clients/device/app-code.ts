@@ -100,7 +100,7 @@ export class AppCall {
       if (typeof tool !== 'function' || name === 'globalId') continue;
       const isQuery = name === 'find' || name === 'count';
       guarded[name] = (collection: string, given?: ResolverQuery, options?: object) => {
-        this.#checkRead(collection, isQuery ? given?.search : undefined);
+        if (name !== 'fileUrl') this.#checkRead(collection, isQuery ? given?.search : undefined);
         try {
           return tool(collection, given, options);
         } catch (error) {

@@ -8,6 +8,7 @@ import { cutOf, type Page, type PageCut, type PageRequest } from '../../replica/
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { SharedContext, SharedReader } from '../../resolvers/shared-context.ts';
+import type { AttachmentRecord } from '../../uploads/records/attachments.ts';
 import type { Api } from './api.ts';
 import type { Coverage, Evidence } from './coverage.ts';
 import type { Growth } from './engine-types.ts';
@@ -23,6 +24,8 @@ export interface Ground {
   readonly api: Api;
   readonly coverage: Coverage;
   readonly version: Version;
+  /** Undefined if the device cannot show the file. */
+  readonly urlOf?: ((file: AttachmentRecord) => string | undefined) | undefined;
 }
 
 const turns = { run: atOnce, runNow: atOnce };
@@ -67,7 +70,8 @@ export class LocalReader implements SharedReader, Evidence {
     const { principal, definitions, manifest } = ground.api;
     this.ground = ground;
     this.isUnlimited = manifest.isUnlimited;
-    this.context = { principal, definitions, reader: this, turns, memory };
+    const fileUrl = (file: AttachmentRecord) => ground.urlOf?.(file) ?? this.miss(needsServer('the URL of this file'));
+    this.context = { principal, definitions, reader: this, attachments: { fileUrl }, turns, memory };
   }
 
   slot(collection: string, id: string): Slot {

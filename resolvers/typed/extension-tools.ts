@@ -16,6 +16,7 @@ import type { LiveResult, Source } from '../streams.ts';
 import { endSessionsOf } from '../viewer.ts';
 import { events } from './document-events.ts';
 import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
+import { fileUrl } from './file-url.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 import {
   countDocuments,
@@ -101,4 +102,4 @@ function endSessions(context: Context, subject: string): void {
   endSessionsOf(context.asAdmin(), subject);
 }
 
-export const extensionTools = { shared, reader, transaction, live, events, asAdmin, erase, endSessions };
+export const extensionTools = { shared, reader, transaction, live, events, asAdmin, erase, endSessions, fileUrl };

@@ -8,6 +8,7 @@ import type { ValueObject } from '../../replica/values/value.ts';
 import type { NewId } from '../device-operation.ts';
 import { encodeGlobalId } from '../global-ids.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
+import { fileUrl } from './file-url.ts';
 import { countDocuments, findDocuments, getDocument, type ResolverQuery, writerIn } from './resolver-writer.ts';
 
 /** As a method it takes functions that know the types of their parents, arguments and collections. */
@@ -41,6 +42,7 @@ export const readTools = (context: SharedContext) => ({
   find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
   count: (collection: string, query?: ResolverQuery) => atOnce(countDocuments(context, collection, query)),
   globalId: (collection: string, id: string) => encodeGlobalId({ view: 'typed', collection, id }),
+  fileUrl: (id?: string | null) => fileUrl(context, id),
 });
 
 /** @param context reads through the writer */

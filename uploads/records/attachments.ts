@@ -31,6 +31,9 @@ export const rangeHeader = 'attachment-range';
 /** The HTTP path for uploads that can be resumed; the URL of each upload is below it. */
 export const resumablePath = `${attachmentsPath}/uploads`;
 
+/** Ends a server's URL that comes from the tool `fileUrl`, so that the device client can keep it working. */
+export const fileUrlMark = '#file';
+
 const idPattern = /^attachment_[0-9a-f]{64}$/;
 
 /** An attachment's record in the system collection. The id is a hash of content, filename, type and metadata. */
@@ -176,6 +179,8 @@ export interface Attachments {
    * @throws {StoreUnavailableError} it cannot be signed yet
    */
   url(attachment: Attachment, principal: Principal, box?: ImageBox): string;
+  /** For the tool `fileUrl`. A server gives `url` with `fileUrlMark`. */
+  fileUrl(attachment: Attachment, principal: Principal): string;
   state(attachment: Attachment): Promise<AttachmentState>;
   /** The bytes in base64; undefined if they are not here, or larger than attachmentLimits.base64Bytes. */
   base64(attachment: Attachment): Promise<string | undefined>;
