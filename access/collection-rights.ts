@@ -117,8 +117,8 @@ export class CollectionRights {
   }
 
   /** @throws {ForbiddenError} */
-  checkRemove(document: StoredDocument, referred: Referred): void {
-    this.#check('remove', { document, writes: noWrites, referred });
+  checkRemove(judged: Judged): void {
+    this.#check('remove', judged);
   }
 
   /** For the operator. Undefined if the principal sees the document. */

@@ -8,7 +8,7 @@ import {
   type Rule,
   type UpdateRule,
 } from '../definitions/rules.ts';
-import { conditionsInWords, inWords } from './rule-words.ts';
+import { inWords, testsInWords } from './rule-words.ts';
 import { textOf } from './text.ts';
 
 export type Formula = { readonly words?: string } & (
@@ -37,7 +37,25 @@ export function grantedTo(grantee: Grantee, conditions: readonly Formula[] = [])
 }
 
 export const formulaOfRules = (rules: readonly (Rule | UpdateRule)[]): Formula =>
-  or(rules.map((rule) => grantedTo(rule.grantee, conditionsOf(rule))));
+  or(rules.map((rule) => grantedTo(rule.grantee, [...mutationsOf(rule), ...conditionsOf(rule)])));
+
+/** `through` compares the running mutation as if it were a field. No keypath is spelt like this. */
+const runningMutation = '(mutation)';
+
+const mutationsOf = ({ through }: Rule | UpdateRule): readonly Formula[] =>
+  through ? [{ kind: 'oneOf', field: runningMutation, values: through }] : [];
+
+/** The mutations that a formula names by `through`. */
+export function mutationsIn(formula: Formula): readonly string[] {
+  if ('parts' in formula) return [...new Set(formula.parts.flatMap(mutationsIn))];
+  return formula.kind === 'oneOf' && formula.field === runningMutation ? formula.values : [];
+}
+
+/** What a formula allows to generated mutations, for which no `through` holds. */
+export function withoutThrough(formula: Formula): Formula {
+  if ('parts' in formula) return { ...formula, parts: formula.parts.map(withoutThrough) };
+  return mutationsIn(formula).length > 0 ? nobody : formula;
+}
 
 function conditionsOf(rule: Rule | UpdateRule): readonly Formula[] {
   if ('where' in rule) return rule.where ? [formulaOf(rule.where)] : [];
@@ -47,7 +65,7 @@ function conditionsOf(rule: Rule | UpdateRule): readonly Formula[] {
     const words = rule.before === rule.after ? inWords(condition) : `${place}: ${inWords(condition)}`;
     return [{ kind: 'at', place, part: formulaOf(condition), words }];
   });
-  const only = conditionsInWords({ ...rule, before: undefined, after: undefined });
+  const only = testsInWords({ ...rule, before: undefined, after: undefined });
   return [...sides, ...only.map(fact)];
 }
 

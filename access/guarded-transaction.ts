@@ -16,6 +16,7 @@ export class GuardedTransaction {
   readonly #subject: string | undefined;
   readonly #touched: Touched | undefined;
   readonly #observer: RuleObserver | undefined;
+  #mutation: string | undefined;
   /** Whether a custom resolver has taken the rights of the admin. @see Delta.asAdmin */
   isRaised = false;
 
@@ -32,6 +33,16 @@ export class GuardedTransaction {
     this.#subject = subject;
     this.#touched = touched;
     this.#observer = observer;
+  }
+
+  /**
+   * A54. The same transaction, for the requests of one custom mutation. The name is part of the object and never
+   * changes, because a request runs again at the commit, and a resolver may still write while the next field runs.
+   */
+  through(mutation: string): GuardedTransaction {
+    const named = new GuardedTransaction(this.#transaction, this.#rights, this.#subject, this.#touched, this.#observer);
+    named.#mutation = mutation;
+    return named;
   }
 
   /** @see Transaction.request */
@@ -71,6 +82,6 @@ export class GuardedTransaction {
 
   #guarded(writer: DocumentWriter): GuardedWriter {
     if (this.isRaised) writer.noteAdmin();
-    return new GuardedWriter(writer, this.#rights, this.#subject, this.#touched, this.#observer);
+    return new GuardedWriter(writer, this.#rights, this.#subject, this.#touched, this.#observer, this.#mutation);
   }
 }

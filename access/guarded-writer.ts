@@ -71,19 +71,23 @@ export class GuardedWriter extends GuardedReader {
   readonly #writer: DocumentWriter;
   readonly #touched: Touched | undefined;
   readonly #observer: RuleObserver | undefined;
+  readonly #mutation: string | undefined;
   #hasCommitChecks = false;
 
+  /** @param mutation the custom mutation that makes the writes, for `through` */
   constructor(
     writer: DocumentWriter,
     rights: Rights,
     subject: string | undefined,
     touched?: Touched,
     observer?: RuleObserver,
+    mutation?: string,
   ) {
     super(writer, rights, subject);
     this.#writer = writer;
     this.#touched = touched;
     this.#observer = rights.isUnlimited ? undefined : observer;
+    this.#mutation = mutation;
   }
 
   /** @see DocumentWriter.time */
@@ -107,7 +111,7 @@ export class GuardedWriter extends GuardedReader {
   }
 
   #shownRowChecks(): ShownRowChecks {
-    return new ShownRowChecks(this.#writer, this.rights, (document) => this.#isVisible(document));
+    return new ShownRowChecks(this.#writer, this.rights, (document) => this.#isVisible(document), this.#mutation);
   }
 
   /** D31. Comes before a write. Does nothing if the principal does not see the document. */
@@ -205,7 +209,7 @@ export class GuardedWriter extends GuardedReader {
     if (isTaken)
       this.#noting(() => {
         const created = createdDocument(collection, id, completed, isCounter, defaults);
-        rights.checkUpsert(undefined, created, fields, this.referred);
+        rights.checkUpsert(undefined, created, fields, this.referred, this.#mutation);
         if (completion?.isCreation) throw new NotUniqueError(collection, id, ['_id']);
         throw takenId(collection, id, before ? 'taken' : 'named');
       });
@@ -220,7 +224,7 @@ export class GuardedWriter extends GuardedReader {
     const after = upsertCompleted(write, completed, how, defaults);
     const judged = withLeaves(fields, discarded);
     return this.#finish(before, after, completion, (outcome, referred) =>
-      rights.checkUpsert(former, outcome, judged, referred),
+      rights.checkUpsert(former, outcome, judged, referred, this.#mutation),
     );
   }
 
@@ -253,7 +257,7 @@ export class GuardedWriter extends GuardedReader {
     this.#convert(before, isCounter, completion);
     const after = updateCompleted(this.#completed(before, isCounter, completion), completed);
     return this.#finish(before, after, completion, (outcome, referred) =>
-      this.rights.checkUpdate(former, outcome, operations, referred),
+      this.rights.checkUpdate(former, outcome, operations, referred, this.#mutation),
     );
   }
 
@@ -292,7 +296,7 @@ export class GuardedWriter extends GuardedReader {
   #removable(collection: string, id: string): StoredDocument | undefined {
     this.#touched?.add(collection, id);
     const document = this.#visible(collection, id);
-    if (document) this.#noting(() => this.rights.checkRemove(document, this.referred));
+    if (document) this.#noting(() => this.rights.checkRemove(document, this.referred, this.#mutation));
     return document;
   }
 

@@ -27,6 +27,8 @@ export interface Cause {
 export type Failure = { readonly rule: string } & (
   | { readonly failed: 'signedIn' }
   | { readonly failed: 'role'; readonly roles: readonly string[] }
+  /** None of these mutations makes the write. */
+  | { readonly failed: 'through'; readonly mutations: readonly string[] }
   /** The conditions on at least one of the fields fail. `before` and `after` are the sides of an update. */
   | ({ readonly failed: 'filter' | 'before' | 'after'; readonly fields: readonly string[] } & Cause)
   | { readonly failed: 'only'; readonly operation: string; readonly fields: readonly string[] }
@@ -85,6 +87,8 @@ export function problemOf(failure: Failure): string {
       return 'needs a signed-in user';
     case 'role':
       return `needs the role ${failure.roles.join(' or ')}`;
+    case 'through':
+      return `holds only through the mutation ${failure.mutations.join(' or ')}`;
     case 'only':
       return `does not allow ${failure.operation} of ${failure.fields.join()}`;
     case 'filter':

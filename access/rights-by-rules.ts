@@ -77,23 +77,36 @@ export class RightsByRules implements Rights {
     return this.#in(before.collection).former(before, written, referred);
   }
 
-  checkUpsert(former: Former | undefined, after: StoredDocument, fields: ValueObject, referred: Referred): void {
+  checkUpsert(
+    former: Former | undefined,
+    after: StoredDocument,
+    fields: ValueObject,
+    referred: Referred,
+    mutation?: string,
+  ): void {
     let changed: readonly Write[] | undefined;
     const writes = () => {
       changed ??= differences(former?.document, after, fields);
       return changed;
     };
-    this.#checkWrite({ former, document: after, writes, referred });
+    this.#checkWrite({ former, document: after, writes, referred, mutation });
   }
 
-  checkUpdate(former: Former, after: StoredDocument, operations: readonly UpdateOperation[], referred: Referred): void {
+  checkUpdate(
+    former: Former,
+    after: StoredDocument,
+    operations: readonly UpdateOperation[],
+    referred: Referred,
+    mutation?: string,
+  ): void {
     this.#in(after.collection).checkNotRetired(() => operations.flatMap(leavesSetBy));
-    this.#checkWrite({ former, document: after, writes: () => writesOf(operations), referred });
+    this.#checkWrite({ former, document: after, writes: () => writesOf(operations), referred, mutation });
   }
 
-  checkRemove(before: StoredDocument, referred: Referred): void {
-    this.#in(before.collection).checkRemove(before, referred);
-    this.decisions?.wrote('remove', { document: before, writes: () => [], referred });
+  checkRemove(before: StoredDocument, referred: Referred, mutation?: string): void {
+    const judged = { document: before, writes: () => [], referred, mutation };
+    this.#in(before.collection).checkRemove(judged);
+    this.decisions?.wrote('remove', judged);
   }
 
   whyHidden(document: StoredDocument, referred: Referred, field?: Path): Refusal | undefined {

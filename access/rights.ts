@@ -15,7 +15,10 @@ import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import type { Former } from './rule-list.ts';
 import type { Referred } from './verdicts.ts';
 
-/** `referred` reads the documents behind references: before the write for `before`, and after it for `after`. */
+/**
+ * `referred` reads the documents behind references: before the write for `before`, and after it for `after`.
+ * `mutation` is the custom mutation that makes a write. Without it, no `through` holds.
+ */
 export interface Rights {
   /** Equal for principals who see the same in every collection: their subscriptions share executions. */
   readonly key: string;
@@ -53,11 +56,23 @@ export interface Rights {
    * @throws {ForbiddenError} the rules refuse the write
    * @throws {BadUserInputError} a field is hidden: the answer is that for an unknown field
    */
-  checkUpsert(former: Former | undefined, after: StoredDocument, fields: ValueObject, referred: Referred): void;
+  checkUpsert(
+    former: Former | undefined,
+    after: StoredDocument,
+    fields: ValueObject,
+    referred: Referred,
+    mutation?: string,
+  ): void;
   /** @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert */
-  checkUpdate(former: Former, after: StoredDocument, operations: readonly UpdateOperation[], referred: Referred): void;
+  checkUpdate(
+    former: Former,
+    after: StoredDocument,
+    operations: readonly UpdateOperation[],
+    referred: Referred,
+    mutation?: string,
+  ): void;
   /** @throws {ForbiddenError} the rules refuse the removal */
-  checkRemove(before: StoredDocument, referred: Referred): void;
+  checkRemove(before: StoredDocument, referred: Referred, mutation?: string): void;
   /** For the operator: why the principal does not see a document, or a field of it. */
   whyHidden(document: StoredDocument, referred: Referred, field?: Path): Refusal | undefined;
   /** For the operator: why a field is one of the `hidden` ones. */

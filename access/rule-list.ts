@@ -52,6 +52,8 @@ export interface Judged {
   readonly document: StoredDocument;
   readonly writes: () => readonly Write[];
   readonly referred: Referred;
+  /** The custom mutation that makes the write, if a `through` names it. */
+  readonly mutation?: string | undefined;
 }
 
 export interface Former {
@@ -76,13 +78,14 @@ export class RuleList {
     this.#holder = holder;
     const compiled = (condition: Condition | undefined) => compileRule(despiteMerges(filterOf(condition, holder)));
     this.#alternatives = rules.map((rule, place): Alternative => {
-      const { grantee } = rule;
+      const { grantee, through } = rule;
       const { before, after, only } =
         'where' in rule ? { before: rule.where, after: rule.where, only: undefined } : rule;
       const holdsAfter = isGranted(grantee, holder) ? compiled(after) : undefined;
       return {
         name: ruleName(name, rules, place),
         grantee,
+        through,
         before,
         after,
         holds: holdsAfter && { before: before === after ? holdsAfter : compiled(before), after: holdsAfter },
@@ -121,7 +124,9 @@ export class RuleList {
   }
 
   #failureOf(one: Alternative, judged: Judged | undefined, { unseen, fieldOf }: Telling): Failure {
-    const { name: rule, grantee } = one;
+    const { name: rule, grantee, through } = one;
+    // This reason comes first, because no role and no other value would help.
+    if (through && !admits(one, judged?.mutation)) return { rule, failed: 'through', mutations: through };
     if (one.holds === undefined)
       return grantee.to === 'roles' ? { rule, failed: 'role', roles: grantee.roles } : { rule, failed: 'signedIn' };
     const isKnown = (condition: Condition) => {
@@ -156,7 +161,12 @@ export class RuleList {
   }
 }
 
-const isAllowing = (one: Alternative, { former, document, writes, referred }: Judged): boolean =>
+/** A54. A caller that names no mutation passes no `through`, so a new way of writing is closed by default. */
+const admits = ({ through }: Alternative, mutation: string | undefined): boolean =>
+  through === undefined || (mutation !== undefined && through.includes(mutation));
+
+const isAllowing = (one: Alternative, { former, document, writes, referred, mutation }: Judged): boolean =>
+  admits(one, mutation) &&
   (former === undefined || former.passed.includes(one)) &&
   one.holds?.after(document, referred) === true &&
   firstOutside(one.only, writes) === undefined;

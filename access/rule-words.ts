@@ -19,7 +19,13 @@ export function usersInWords(grantee: Grantee): string {
 }
 
 /** What a rule asks beyond its users. All of it must hold. */
-export function conditionsInWords(rule: Rule | UpdateRule): readonly string[] {
+export const conditionsInWords = (rule: Rule | UpdateRule): readonly string[] => [
+  ...(rule.through ? [`through ${rule.through.join(' or ')}`] : []),
+  ...testsInWords(rule),
+];
+
+/** What a rule asks of the document and of the operations. */
+export function testsInWords(rule: Rule | UpdateRule): readonly string[] {
   if ('where' in rule) return rule.where ? [inWords(rule.where)] : [];
   const { before, after, only } = rule;
   const sides =

@@ -58,11 +58,19 @@ export class ShownRowChecks implements ShownRows {
   readonly #writer: DocumentWriter;
   readonly #rights: Rights;
   readonly #isVisible: (document: StoredDocument) => boolean;
+  readonly #mutation: string | undefined;
 
-  constructor(writer: DocumentWriter, rights: Rights, isVisible: (document: StoredDocument) => boolean) {
+  /** @param mutation the custom mutation that makes the writes, for `through` */
+  constructor(
+    writer: DocumentWriter,
+    rights: Rights,
+    isVisible: (document: StoredDocument) => boolean,
+    mutation: string | undefined,
+  ) {
     this.#writer = writer;
     this.#rights = rights;
     this.#isVisible = isVisible;
+    this.#mutation = mutation;
   }
 
   /** V27. An upsert of a row that the device showed is an edit, unless its collection says otherwise. */
@@ -122,7 +130,7 @@ export class ShownRowChecks implements ShownRows {
 
   #mayRemove(removed: StoredDocument): boolean {
     try {
-      this.#rights.checkRemove(removed, new VerdictsWithRemoved(this.#writer));
+      this.#rights.checkRemove(removed, new VerdictsWithRemoved(this.#writer), this.#mutation);
       return true;
     } catch (error) {
       if (error instanceof ForbiddenError) return false;

@@ -39,15 +39,14 @@ export function checkAccess(source: unknown, scope: Scope, fault: (problem: stri
   for (const name of Object.keys(source)) {
     if (!actions.includes(name)) fault(`access.${name} is not an action: ${suggestion(name, actions)}`);
   }
-  const rulesOf = <Checked>(action: string, check: (rule: Members) => Checked) =>
+  const rulesOf = <Checked>(action: string, check: (rule: unknown) => readonly Checked[]) =>
     checkList(source[action], `access.${action}`, check, fault) ?? [];
-  const check = (rule: Members): Rule => checkRule(rule, scope);
   return {
-    read: rulesOf('read', check),
-    create: rulesOf('create', check),
-    update: rulesOf('update', (rule) => checkUpdateRule(rule, scope)),
-    remove: rulesOf('remove', check),
-    ...(source.history !== undefined && { history: rulesOf('history', check) }),
+    read: rulesOf('read', (rule) => checkReadRule(rule, scope)),
+    create: rulesOf('create', (rule) => checkWriteRule(rule, scope, checkRule)),
+    update: rulesOf('update', (rule) => checkWriteRule(rule, scope, checkUpdateRule)),
+    remove: rulesOf('remove', (rule) => checkWriteRule(rule, scope, checkRule)),
+    ...(source.history !== undefined && { history: rulesOf('history', (rule) => checkReadRule(rule, scope)) }),
   };
 }
 
@@ -65,8 +64,8 @@ export function checkFieldRules(
   };
   const rules = definedFields(scope).flatMap(({ path, field }) => {
     const ofField = (problem: string) => fault(path, problem);
-    const read = checkList(field.read, 'read', (rule) => checkRule(rule, scope), ofField);
-    const write = checkList(field.write, 'write', checkWrite, ofField);
+    const read = checkList(field.read, 'read', (rule) => checkReadRule(rule, scope), ofField);
+    const write = checkList(field.write, 'write', (rule) => checkWriteRule(rule, scope, checkWrite), ofField);
     return read === undefined && write === undefined ? [] : { path, read, write };
   });
   return rules.length === 0 ? undefined : rules;
@@ -76,20 +75,57 @@ export function checkFieldRules(
 function checkList<Checked>(
   given: unknown,
   place: string,
-  check: (rule: Members) => Checked,
+  check: (rule: unknown) => readonly Checked[],
   fault: (problem: string) => void,
 ): readonly Checked[] | undefined {
   if (given === undefined) return undefined;
-  const list: readonly unknown[] = Array.isArray(given) ? given : [given];
-  return list.flatMap((rule, index) => {
+  return listOf(given).flatMap((rule, index) => {
     try {
-      return [check(membersOf(rule))];
+      return check(rule);
     } catch (error) {
       if (!(error instanceof DefinitionError)) throw error;
       fault(`${place}${Array.isArray(given) ? `.${index}` : ''}: ${error.message}`);
       return [];
     }
   });
+}
+
+const listOf = (given: unknown): readonly unknown[] => (Array.isArray(given) ? given : [given]);
+
+const isThrough = (rule: unknown): rule is Members => isRecord(rule) && rule.to === 'through';
+
+/** @throws {DefinitionError} */
+function checkReadRule(rule: unknown, scope: Scope): readonly Rule[] {
+  if (isThrough(rule)) throw new DefinitionError('through is for create, update, remove and the write rule of a field');
+  return [checkRule(membersOf(rule), scope)];
+}
+
+/** `through` becomes one rule for each that it encloses. @throws {DefinitionError} */
+function checkWriteRule<Checked extends Rule | UpdateRule>(
+  rule: unknown,
+  scope: Scope,
+  check: (rule: Members, scope: Scope) => Checked,
+): readonly Checked[] {
+  if (!isThrough(rule)) return [check(membersOf(rule), scope)];
+  if (scope.fields === undefined)
+    throw new DefinitionError('through needs a defined collection, because custom mutations write to no other');
+  const through = checkMutations(rule.mutations);
+  const enclosed = listOf(rule.rules ?? []);
+  if (enclosed.length === 0) throw new DefinitionError(`through needs a rule after its mutations, ${throughExample}`);
+  if (enclosed.some(isThrough))
+    throw new DefinitionError('through cannot enclose another through: list all mutations in one');
+  return enclosed.map((one) => ({ ...check(membersOf(one), scope), through }));
+}
+
+const throughExample = "such as through(['vote'], signedIn)";
+
+/** Only the schema knows whether these mutations exist. @throws {DefinitionError} */
+function checkMutations(given: unknown): readonly string[] {
+  const names: readonly unknown[] = Array.isArray(given) ? given : [];
+  const texts = names.filter((name) => typeof name === 'string');
+  if (texts.length === 0 || texts.length < names.length)
+    throw new DefinitionError(`through needs a list with the name of at least one mutation, ${throughExample}`);
+  return [...new Set(texts)];
 }
 
 const grantees = "anyone, signedIn or role('name')";

@@ -11,7 +11,7 @@ import type { SinkDefinition } from './sinks.ts';
 import type { SpokeDefinitions } from './spokes.ts';
 
 /** One rule, or a list of them. */
-type GivenRules = Grantee | (readonly Grantee[] & { readonly to?: undefined });
+type GivenRules<Rule = Grantee> = Rule | (readonly Rule[] & { readonly to?: undefined });
 
 interface FieldOptions {
   readonly description?: string | undefined;
@@ -27,7 +27,7 @@ interface FieldOptions {
   readonly required?: boolean | undefined;
   /** As given. A filter may name other collections, so `fieldRules` of the collection has the checked rules. */
   readonly read?: GivenRules | undefined;
-  readonly write?: GivenRules | undefined;
+  readonly write?: GivenRules<Grantee | { readonly to: 'through' }> | undefined;
 }
 
 /** What a written value has to fulfil. Stored values are shown whether or not they do. */

@@ -3,7 +3,7 @@
 import type { Value } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions, OnRemove, ScalarDefinition } from './definitions.ts';
 import type { FormerName, IsPresent, Noted, RowTraits } from './rows.ts';
-import type { Claim, Rules } from './rule-language.ts';
+import type { Claim, Rules, WriteRules } from './rule-language.ts';
 
 interface CommonOptions {
   readonly description?: string | undefined;
@@ -18,7 +18,7 @@ interface CommonOptions {
   /** Those who may see the field; with a filter, only in the documents that match. Elsewhere it does not exist. */
   readonly read?: Rules<FieldDefinitions> | undefined;
   /** Those who may write the field; by default, all who may read it. A filter must match before and after the write. */
-  readonly write?: Rules<FieldDefinitions> | undefined;
+  readonly write?: WriteRules<FieldDefinitions> | undefined;
 }
 
 /** Of every field that clients write, and do not only increment. */

@@ -42,7 +42,8 @@ export {
   url,
 } from './field-language.ts';
 export type { RowOf, RowTraits } from './rows.ts';
-export { and, anyone, claim, not, or, path, role, signedIn } from './rule-language.ts';
+export type { Through } from './rule-language.ts';
+export { and, anyone, claim, not, or, path, role, signedIn, through } from './rule-language.ts';
 export type { CustomScalars } from './scalar-types.ts';
 export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-language.ts';
 export type { Resolvers } from './shared-resolvers.ts';

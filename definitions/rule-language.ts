@@ -232,16 +232,28 @@ export type Grant = Grantee & {
 
 export type Rules<Fields> = RuleFor<Fields> | readonly RuleFor<Fields>[];
 
+/** The result of `through`. */
+export interface Through<Fields> {
+  readonly to: 'through';
+  readonly mutations: readonly string[];
+  readonly rules: unknown;
+  readonly [fieldsOf]?: (fields: Fields) => void;
+}
+
+type WriteRule<Fields> = RuleFor<Fields> | Through<Fields>;
+
+export type WriteRules<Fields> = WriteRule<Fields> | readonly WriteRule<Fields>[];
+
 /** The rules of a collection, by action. One matching rule is enough; without a rule, only the admin may act. */
 export interface Access<Fields> {
   /** Judges each document that is read. */
   readonly read?: Rules<Fields>;
   /** Judges the new document. */
-  readonly create?: Rules<Fields>;
+  readonly create?: WriteRules<Fields>;
   /** Judges the document before and after the update, and the operations if the rule has `only`. */
-  readonly update?: Rules<Fields>;
+  readonly update?: WriteRules<Fields>;
   /** Judges the document that is removed. */
-  readonly remove?: Rules<Fields>;
+  readonly remove?: WriteRules<Fields>;
   /**
    * Judges a document and each of its versions, in addition to `read`; `[]` leaves the versions to the admin. Without
    * this rule all readers get the versions, but a visitor gets no `subject` and no removed document.
@@ -264,6 +276,15 @@ export const signedIn: Grant = grant({ to: 'signedIn' });
 
 /** Everybody who has one of these roles. */
 export const role = (...roles: readonly [string, ...string[]]): Grant => grant({ to: 'roles', roles });
+
+/**
+ * A rule for writes that holds only while one of these custom mutations makes the write: `through(['vote'], signedIn)`.
+ * It never holds for a generated mutation, the JSON API, an adapter or an undo.
+ */
+export const through = <Fields = FieldDefinitions>(
+  mutations: readonly string[],
+  rules: Rules<NoInfer<Fields>>,
+): Through<Fields> => ({ to: 'through', mutations, rules });
 
 /**
  * A claim of the token, as a value or a key: `claim('sub')`, `claim('organization.id')`. It is read as the kind

@@ -56,8 +56,13 @@ export type Condition =
     }
   | Comparison;
 
-export interface Rule {
+interface RuleBase {
   readonly grantee: Grantee;
+  /** The custom mutations of which one must make the write. Missing if any way of writing will do. */
+  readonly through?: readonly string[] | undefined;
+}
+
+export interface Rule extends RuleBase {
   /** Undefined if the rule holds for every document. */
   readonly where: Condition | undefined;
 }
@@ -70,8 +75,7 @@ export interface AllowedOperations {
   readonly setAttachment: readonly RulePath[];
 }
 
-export interface UpdateRule {
-  readonly grantee: Grantee;
+export interface UpdateRule extends RuleBase {
   /** Undefined if the rule holds for every document. */
   readonly before: Condition | undefined;
   /** Undefined if the rule allows every resulting document. */

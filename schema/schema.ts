@@ -16,6 +16,7 @@ import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
+import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
 import { paceLists } from './paced-lists.ts';
 import { addPendingFields } from './pending-fields.ts';
@@ -61,6 +62,7 @@ export function buildSchema(definitions: Definitions, issueToken = withoutServer
   const { extend } = definitions;
   const schema = extend === undefined ? withoutExtension(definitions) : extendedBy(extend, definitions, issueToken);
   schema.description = description;
+  nameMutations(schema, definitions);
   addClientMutationIds(schema);
   addPendingFields(schema, definitions);
   acceptUploads(schema);

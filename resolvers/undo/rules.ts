@@ -3,6 +3,7 @@
  * from `onRemove`. One refusal refuses the whole undo.
  */
 import type { Principal } from '../../access/principal.ts';
+import { Refusal } from '../../access/refusals.ts';
 import type { Rights } from '../../access/rights.ts';
 import { checkOperations, isVisible, maskedIn } from '../../access/sight.ts';
 import { Verdicts } from '../../access/verdicts.ts';
@@ -27,8 +28,13 @@ import { type Asker, isOpenTo } from '../open-collections.ts';
 import type { PlannedUndo } from './plan.ts';
 
 /** H30. The error names no document and no field. */
-export const undoRefused = (cause?: unknown): ForbiddenError =>
-  new ForbiddenError('the rules do not let you take back all that this transaction wrote: ask the admin', { cause });
+export function undoRefused(cause?: unknown): ForbiddenError {
+  const failures = cause instanceof Refusal ? cause.members.rules : [];
+  const mutations = new Set(failures.flatMap((failure) => (failure.failed === 'through' ? failure.mutations : [])));
+  const remedy =
+    mutations.size > 0 ? `use the mutation ${[...mutations].join(' or ')}, or ask the admin` : 'ask the admin';
+  return new ForbiddenError(`the rules do not let you take back all that this transaction wrote: ${remedy}`, { cause });
+}
 
 export class UndoRules {
   readonly #writer: DocumentWriter;

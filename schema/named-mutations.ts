@@ -1,0 +1,52 @@
+/** A54. Lets the rules know which writes come from a mutation that `through` names. */
+import { contextCacheSymbol } from '@pothos/core';
+import type { GraphQLField, GraphQLSchema } from 'graphql';
+import { DefinitionError } from '../common/errors.ts';
+import { suggestion } from '../definitions/check-conditions.ts';
+import type { Definitions } from '../definitions/definitions.ts';
+import { mutationsNamedBy, namedMutations, writeRuleLists } from '../definitions/named-mutations.ts';
+import type { Context } from '../resolvers/context.ts';
+import { isCustomField } from './extension.ts';
+import { customContext } from './plugin-context.ts';
+import { wrapField } from './wrappers.ts';
+
+export const customMutations = (schema: GraphQLSchema): readonly GraphQLField<unknown, Context>[] =>
+  Object.values(schema.getMutationType()?.getFields() ?? {}).filter(isCustomField);
+
+/** @throws {DefinitionError} a rule names something else than a custom mutation */
+export function nameMutations(schema: GraphQLSchema, definitions: Definitions): void {
+  const named = namedMutations(definitions.collections);
+  if (named.size === 0) return;
+  checkNames(schema, definitions);
+  for (const field of customMutations(schema).filter(({ name }) => named.has(name)))
+    wrapField(field, {
+      wrap: (resolve) => (source, args, context, info) => resolve(source, args, contextOf(field.name, context), info),
+    });
+}
+
+/** Only the mutation's own resolver gets this context. Its neighbours and the fields of its result get the operation's. */
+function contextOf(mutation: string, context: Context): Context {
+  // Pothos plugins keep their caches by context, and these must still span the operation.
+  const caches = { [contextCacheSymbol]: customContext(context) };
+  return { ...caches, ...context, transaction: context.transaction?.through(mutation) };
+}
+
+function checkNames(schema: GraphQLSchema, { collections }: Definitions): void {
+  const custom = customMutations(schema).map(({ name }) => name);
+  const faults = collections.flatMap((definition) =>
+    writeRuleLists(definition).flatMap(({ place, rules }) =>
+      mutationsNamedBy(rules)
+        .filter((name) => !custom.includes(name))
+        .map((name) => `collection ${JSON.stringify(definition.name)}: ${place}: ${problemOf(name, custom, schema)}`),
+    ),
+  );
+  if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
+}
+
+function problemOf(name: string, custom: readonly string[], schema: GraphQLSchema): string {
+  const isGenerated = Object.hasOwn(schema.getMutationType()?.getFields() ?? {}, name);
+  if (isGenerated)
+    return `through names ${name}, which is a generated mutation: name a custom one, or leave out through`;
+  const remedy = custom.length === 0 ? 'add it with typeDefs or extend' : suggestion(name, custom);
+  return `through names ${name}, which is not a mutation of the schema: ${remedy}`;
+}
