@@ -24,7 +24,7 @@ export function nameMutations(schema: GraphQLSchema, definitions: Definitions): 
     });
 }
 
-/** Only the mutation's own resolver gets this context. Its neighbours and the fields of its result get the operation's. */
+/** Only the mutation's own resolver gets this context. Other root fields, and those of its result, do not. */
 function contextOf(mutation: string, context: Context): Context {
   // Pothos plugins keep their caches by context, and these must still span the operation.
   const caches = { [contextCacheSymbol]: customContext(context) };

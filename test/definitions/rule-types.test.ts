@@ -14,6 +14,7 @@ import {
   reference,
   signedIn,
   string,
+  through,
 } from '../../definitions/language.ts';
 
 import { faultOf, faultsOf } from './rule-faults.ts';
@@ -161,6 +162,14 @@ describe('a rule that does not fit its collection is an error in the editor and 
     // @ts-expect-error
     const short = int({ minLength: 1 });
     expect(faultsOf({ notes: collection('Note', { short }) }).join()).toContain('minLength is not an option of an int');
+  });
+
+  it('for a misspelt field within through, and for through in a read rule', () => {
+    // @ts-expect-error
+    const misspelt = faultOf({ update: through(['edit'], signedIn({ titel: { eq: 'a' } })) });
+    expect(misspelt).toContain('the field titel is not defined');
+    // @ts-expect-error
+    expect(faultOf({ read: through(['edit'], signedIn) })).toContain('through is for create, update, remove');
   });
 
   it('for a field that is granted by a filter alone', () => {

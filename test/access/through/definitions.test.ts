@@ -1,7 +1,7 @@
 /** A `through` that could never hold, or that would guard nothing, stops the start. */
 import { expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
-import { claim, collection, defineCollections, signedIn, string, through } from '../../../definitions/language.ts';
+import { collection, defineCollections, signedIn, string, through } from '../../../definitions/language.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 
 function start(access: object, fieldOptions: object = {}, otherAccess: object = {}) {
@@ -50,13 +50,4 @@ it.each([
 it('an app without custom mutations learns how to add one', () => {
   const notes = collection('Note', { text: string() }, { access: { create: edit } });
   expect(() => buildSchema(checkDefinitions({ notes }))).toThrow('add it with typeDefs or extend');
-});
-
-it('the types know the fields within through, and keep it out of read rules', () => {
-  const fields = { owner: string() };
-  collection('Note', fields, { access: { update: through(['edit'], signedIn({ owner: { eq: claim('sub') } })) } });
-  // @ts-expect-error: the collection has no such field.
-  collection('Note', fields, { access: { update: through(['edit'], signedIn({ onwer: { eq: claim('sub') } })) } });
-  // @ts-expect-error: no mutation makes a read.
-  collection('Note', fields, { access: { read: through(['edit'], signedIn) } });
 });
