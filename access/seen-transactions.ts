@@ -88,7 +88,8 @@ export class SeenTransactions implements Disposable {
 
   /** Undefined if the principal sees no change. @param timeline undefined allows all documents, and masks nothing */
   #seen(change: LoggedChange, timeline: Timeline | undefined, position: Position): LoggedChange | undefined {
-    if (timeline === undefined && this.#rights.hidden(change.collection).length === 0) return change;
+    if (timeline === undefined && this.#rights.hidden(change.collection).length === 0)
+      return change.kind === 'REMOVED' ? { ...change, lastSeen: () => change.around().before } : change;
     const { before, after } = change.around();
     const [was, is] = [this.#sideAt(before, timeline, position - 1), this.#sideAt(after, timeline, position)];
     const seen = seenBetween(was, is, change.operations);
@@ -149,8 +150,8 @@ function seenBetween(
   was: Side | undefined,
   is: Side | undefined,
   operations: LoggedChange['operations'],
-): Pick<LoggedChange, 'kind' | 'paths'> | undefined {
-  if (is === undefined) return was && { kind: 'REMOVED', paths: [] };
+): Pick<LoggedChange, 'kind' | 'paths' | 'lastSeen'> | undefined {
+  if (is === undefined) return was && { kind: 'REMOVED', paths: [], lastSeen: () => was.shown };
   if (was === undefined) return { kind: 'UPSERTED', paths: allPaths(is.shown.state) };
   const written = operations.filter(({ path }) => !hidesWrite([was, is], path));
   const turned = turnedPaths(was, is);

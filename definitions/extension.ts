@@ -251,9 +251,19 @@ interface Events<Document> {
   readonly created: Document;
   /** Also if the document comes into the caller's sight. */
   readonly updated: Document;
-  /** Also if the document leaves the caller's sight. `id` is its global id. */
-  readonly removed: { readonly _id: string; readonly id: string };
+  /**
+   * Also if the document leaves the caller's sight. It has the last values that the caller could read, and none if it
+   * was erased. `id` is its global id.
+   */
+  readonly removed: Document & { readonly id: string };
 }
+
+type EventKind = keyof Events<unknown>;
+
+/** An event of a subscription to several kinds. */
+type EventOfKind<Document, Kind extends EventKind> = {
+  readonly [One in Kind]: { readonly kind: One; readonly document: Events<Document>[One] };
+}[Kind];
 
 /** Signs a token that this site accepts. It needs `JWT_SECRET`. The token is valid for a day by default. */
 export type IssueToken = (
@@ -323,8 +333,15 @@ export interface ExtensionTools<Collections extends Sources> {
     collection: Name,
     query?: Query<Collections[Name]> & { readonly after?: string | null | undefined },
   ): Promise<AsyncIterable<LiveEvent<DocumentOf<Collections[Name]>>>>;
+  /** Subscribes to several kinds of events of a collection, in the order of their writes. */
+  events<Name extends keyof Collections, Kind extends EventKind>(
+    context: OperationContext,
+    collection: Name,
+    kinds: readonly Kind[],
+    isWanted?: (event: EventOfKind<DocumentOf<Collections[Name]>, Kind>) => boolean,
+  ): AsyncIterable<EventOfKind<DocumentOf<Collections[Name]>, Kind>>;
   /** Subscribes to a collection: one event for each document that the caller sees, and none at the start. */
-  events<Name extends keyof Collections, Kind extends keyof Events<unknown>>(
+  events<Name extends keyof Collections, Kind extends EventKind>(
     context: OperationContext,
     collection: Name,
     kind: Kind,

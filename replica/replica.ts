@@ -63,6 +63,8 @@ export interface LoggedTransaction {
   readonly committedAtMilliseconds: number;
   readonly changes: readonly LoggedChange[];
   readonly token: string;
+  /** Set if the transaction requests an erasure or carries one out. No reader gets the values that it removes. */
+  readonly isErasure?: true;
 }
 
 export interface TransactionListener {
@@ -87,6 +89,11 @@ export interface LoggedChange {
    * @throws {HistoryUnavailableError} that is not known any more
    */
   around(): { readonly before: StoredDocument | undefined; readonly after: StoredDocument | undefined };
+  /**
+   * Set for a removal that was judged for a principal: the document as the principal saw it just before.
+   * @throws as `around` does
+   */
+  readonly lastSeen?: () => StoredDocument | undefined;
 }
 
 /** A client's key for a request that counts once, however often it is sent. */

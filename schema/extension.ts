@@ -8,6 +8,7 @@ import {
   type GraphQLResolveInfo,
   type GraphQLSchema,
   type GraphQLType,
+  getNamedType,
   getNullableType,
   isAbstractType,
   isInterfaceType,
@@ -28,6 +29,7 @@ import { Source } from '../resolvers/streams.ts';
 import { DocumentEvent } from '../resolvers/typed/document-events.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
+import { isRemovalAs } from '../resolvers/typed/removed-documents.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { customContext } from './plugin-context.ts';
@@ -172,6 +174,8 @@ function typed(value: unknown, type: GraphQLType, name: string, retain: (items: 
     return shown.map((item) => typed(item, of, name, retain));
   }
   if (!(value instanceof ResolverDocument)) return value;
+  const named = getNamedType(type);
+  if (!isAbstractType(named) && isRemovalAs(value, named.name)) return value;
   return isIncomplete(value) && !isNonNullType(type) ? null : ResolverDocument.typed(value);
 }
 

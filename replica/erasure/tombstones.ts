@@ -26,6 +26,12 @@ export const carriedCollection = '__erasuresCarried';
 
 export const isErasureCollection = (name: string): boolean => name.startsWith('__eras');
 
+const markCollections = [erasuresCollection, tombstonesCollection, hubErasuresCollection, hubTombstonesCollection];
+
+/** Whether a transaction writes the record of an erasure or a tombstone, or a spoke's shadow of one. */
+export const marksErasure = (operations: Delta['operations']): boolean =>
+  operations.some(({ collection }) => markCollections.includes(collection));
+
 /** The documents whose removal removes this document. */
 export type OwnersOf = (document: StoredDocument) => readonly DocumentName[];
 

@@ -12,6 +12,7 @@ import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, DocumentOperations } from '../crdt/delta.ts';
 import type { Head, Mark, Position } from '../crdt/version.ts';
 import { type Write, writesBetween, writtenPaths } from '../crdt/written-paths.ts';
+import { marksErasure } from '../erasure/tombstones.ts';
 import { deltasOf, markAtStart } from '../log/entry.ts';
 import type { Log, LogEntry } from '../log/log.ts';
 import { encodeToken, type Token, tokenMarkDigits } from '../names/causality-token.ts';
@@ -158,6 +159,7 @@ export class TransactionFeed {
       committedAtMilliseconds: millisecondsOf(delta.time),
       changes,
       token,
+      ...(marksErasure(delta.operations) && { isErasure: true }),
     };
   }
 

@@ -125,7 +125,11 @@ async function relayApp({ server }: Opened): Promise<Mount> {
     const environment = createRelayEnvironment(client);
     environment.retain(operation);
     const commit = (name: string, optimisticResponse?: object) =>
-      relay.commitMutation(environment, { mutation: artefacts.request(name), variables: {}, optimisticResponse });
+      relay.commitMutation<{ variables: object; response: unknown; rawResponse: object }>(environment, {
+        mutation: artefacts.request(name),
+        variables: {},
+        optimisticResponse,
+      });
     return {
       shown: () => textOf(environment.lookup(operation.fragment).data),
       add: () => commit('AppAddMutation', { createTopic: { topic: { id: 3, text: 'third' } } }),
