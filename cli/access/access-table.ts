@@ -6,6 +6,7 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { DefinitionError, TidelineError } from '../../common/errors.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { namedMutations } from '../../definitions/named-mutations.ts';
 import { storedKeypath, withStoredKeys } from '../../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../../definitions/values.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
@@ -76,6 +77,7 @@ const tableType = z.strictObject({
         [z.string(), z.looseObject({ sub: z.string(), roles: z.array(z.string()).default([]) })],
         'write nobody, a subject, or claims such as { sub: ann, roles: [editor] }',
       ),
+      through: z.string('write the name of one mutation').optional(),
       may: z.array(lineType).default([]),
       'may not': z.array(lineType).default([]),
     }),
@@ -148,6 +150,8 @@ export function checkTable(text: string, definitions: Definitions): Outcome {
   }
   let expectations = 0;
   for (const [index, test] of table.tests.entries()) {
+    const { through: mutation } = test;
+    if (mutation !== undefined) at(['tests', index, 'through'], () => checkNamed(mutation, definitions));
     for (const expected of ['may', 'may not'] as const) {
       for (const [each, line] of test[expected].entries()) {
         expectations += 1;
@@ -155,13 +159,21 @@ export function checkTable(text: string, definitions: Definitions): Outcome {
           const principal = principalOf(test.as);
           for (const action of actionsOf(line, definitions, documents)) {
             const { collection, id } = line;
-            checkTrial({ principal, collection, id, action }, expected === 'may', definitions, documents);
+            checkTrial({ principal, collection, id, action, mutation }, expected === 'may', definitions, documents);
           }
         });
       }
     }
   }
   return { expectations, faults };
+}
+
+/** A misspelt name would make each `may not` hold. @throws {DefinitionError} */
+function checkNamed(mutation: string, { collections }: Definitions): void {
+  const names = [...namedMutations(collections)];
+  if (names.includes(mutation)) return;
+  const remedy = names.length === 0 ? 'leave out through' : suggestion(mutation, names);
+  throw new DefinitionError(`no rule names the mutation ${mutation}: ${remedy}`);
 }
 
 /** An integer as a token has it: with all its digits, and as text if they take more than 64 bits. */
@@ -262,8 +274,9 @@ function operationsOf(
 function checkTrial(trial: Trial, isExpected: boolean, definitions: Definitions, documents: SampleDocuments): void {
   const { isAllowed, reason } = verdictOn(trial, definitions, documents);
   if (isAllowed === isExpected) return;
-  const { principal, collection, id, action } = trial;
+  const { principal, collection, id, action, mutation } = trial;
+  const way = mutation === undefined || action.kind === 'read' ? '' : ` through ${mutation}`;
   const field = action.kind === 'read' && action.field ? ` (${formatKeypath(action.field)})` : '';
   const asked = `${principal.subject ?? 'nobody'} may${isExpected ? '' : ' not'} ${action.kind} ${collection}/${id}${field}`;
-  throw new DefinitionError(`${asked}: ${reason}`);
+  throw new DefinitionError(`${asked}${way}: ${reason}`);
 }

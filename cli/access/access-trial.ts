@@ -33,6 +33,8 @@ export interface Trial {
   readonly collection: string;
   readonly id: string;
   readonly action: Action;
+  /** The custom mutation that makes the write; undefined for a generated one. */
+  readonly mutation: string | undefined;
 }
 
 /** The rules do not decide about what else a removal changes. */
@@ -58,13 +60,13 @@ export function verdictOn(trial: Trial, definitions: Definitions, documents: Sam
 }
 
 function refusalOf(trial: Trial, rights: Rights, definitions: Definitions, documents: SampleDocuments) {
-  const { principal, collection, id, action } = trial;
+  const { principal, collection, id, action, mutation } = trial;
   const document = documents.get(collection, id);
   const field = action.kind === 'read' ? action.field : undefined;
   const hidden = document && rights.whyHidden(document, documents, field);
   if (hidden !== undefined) return explainRefusal(hidden);
   try {
-    write(trial, new TrialWriter(documents, rights, principal.subject), definitions);
+    write(trial, new TrialWriter(documents, rights, principal.subject, undefined, undefined, mutation), definitions);
     return undefined;
   } catch (error) {
     if (!(error instanceof ForbiddenError || error instanceof BadUserInputError)) throw error;

@@ -8,6 +8,7 @@ import type { Change } from './definition-changes.ts';
 import { ExposedRules } from './exposed-rules.ts';
 import { indirectChanges } from './indirect-access.ts';
 import type { Deployed } from './option-changes.ts';
+import { throughChanges } from './through-changes.ts';
 
 /** One collection in two deploys. */
 interface Compared {
@@ -34,7 +35,16 @@ export function accessChanges(before: Exposure, deployed: Deployed, definitions:
       ...historyChanges(compared, before.historyDays, after.historyDays),
     ];
   });
-  return [...ofCollections, ...indirectChanges(before, after, deployed, definitions), ...sinkChanges(before, after)];
+  const ofMutations = definitions.collections.flatMap((definition) => {
+    const was = new ExposedRules(before, definition.name);
+    return was.isDefined ? throughChanges(definition, was, new ExposedRules(after, definition.name)) : [];
+  });
+  return [
+    ...ofCollections,
+    ...ofMutations,
+    ...indirectChanges(before, after, deployed, definitions),
+    ...sinkChanges(before, after),
+  ];
 }
 
 function documentChanges({ plural, was, is }: Compared, joinsApi: boolean): readonly Change[] {

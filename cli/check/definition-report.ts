@@ -5,7 +5,7 @@ import type { Finding } from './stored-findings.ts';
 
 const titles: Readonly<Record<Change['effect'], string>> = {
   leak: 'Leak: guarded data would show',
-  wider: 'Wider access: somebody may see more than before',
+  wider: 'Wider access: somebody may see or write more than before',
   breaking: 'Breaking: clients fail until they are changed, too',
   twoSteps: 'To be deployed in two steps, so that clients keep working',
   additive: 'Additive: clients keep working',

@@ -33,7 +33,7 @@ export const command = new Command('check')
     'Compares your definitions with the schema, the rules and the documents of a running server, before you deploy them.',
   )
   .addOption(urlOption())
-  .option('--fail-on-wider-access', 'also exit with 1 if somebody may see more than before')
+  .option('--fail-on-wider-access', 'also exit with 1 if somebody may see or write more than before')
   .action(async ({ url, failOnWiderAccess }: Options) => {
     const stopped = stopOnInterrupt();
     const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });

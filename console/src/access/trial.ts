@@ -47,6 +47,7 @@ export interface RuleOutcome {
   readonly text?: string;
   readonly failed?: string;
   readonly roles?: readonly string[];
+  readonly mutations?: readonly string[];
   readonly fields?: readonly string[];
   readonly operation?: string;
   readonly needs?: string;

@@ -104,7 +104,10 @@ function DecisionItem({ decision }: { readonly decision: Decision }) {
   );
 }
 
-function problemOf({ failed, roles, fields, operation, needs, missingClaims, unsettled }: RuleOutcome): string {
+function problemOf(outcome: RuleOutcome): string {
+  const { failed, roles, mutations, fields, operation, needs, missingClaims, unsettled } = outcome;
+  if (failed === 'through')
+    return `Only the mutation ${mutations?.join(' or ')} may make this write. Try it with GraphQL.`;
   if (failed === 'signedIn') return 'The user is not signed in.';
   if (failed === 'role') return `The user lacks the role ${roles?.join(' or ')}.`;
   if (failed === 'only') return `It does not allow ${operation} of ${fields?.join(', ')}.`;
