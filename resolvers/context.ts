@@ -11,6 +11,7 @@ import type { DeviceOperation } from './device-operation.ts';
 import type { Inspection } from './inspection.ts';
 import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
+import type { CountReport } from './typed/count-report.ts';
 import type { Warnings } from './warnings.ts';
 
 /** L80. The memory that is left for subscriptions. */
@@ -62,6 +63,8 @@ export interface Context {
   readonly ofPlugins?: object | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;
+  /** V160. Learns what shared resolvers count. The context of `asAdmin` has its own, which no device gets. */
+  readonly countReport?: CountReport | undefined;
   /** Set in events that record their reads (L64): the context for the field at a place of the response. */
   at?(path: GraphQLResolveInfo['path']): Context;
   /** The same operation without the limits of its principal, for custom resolvers. */

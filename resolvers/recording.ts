@@ -95,6 +95,7 @@ export class Recording<Owner, Result extends Outcome> {
       inspection: context.inspection,
       warnings: context.warnings,
       ofPlugins: context.ofPlugins,
+      countReport: context.countReport,
       at,
       reader: use?.ofRecording(recording) ?? recording,
       asAdmin: () => this.#recorded(asAdmin(), asAdmin, recorder),

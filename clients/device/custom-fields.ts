@@ -13,12 +13,14 @@ import { withDoubles } from '../../replica/values/long-number.ts';
 import type { ManifestObject } from '../../resolvers/manifest.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { SharedContext } from '../../resolvers/shared-context.ts';
+import { withCounts } from '../../resolvers/typed/counts.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppCall, ResolverFailedError } from './app-code.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import { NotSyncedError, needsServer } from './results.ts';
+import { countAnswers } from './values/counts.ts';
 
 type Field = GraphQLField<unknown, unknown>;
 
@@ -79,11 +81,16 @@ function resolverOf(
     if (foreign) throw foreign;
     const value =
       property === undefined
-        ? new AppCall(api).run(name, readTools(context), (tools) => own?.(parent, withDoubles(args), tools))
+        ? new AppCall(api).run(name, toolsIn(context), (tools) => own?.(parent, withDoubles(args), tools))
         : propertyOf(parent, property);
     if (value == null && isRequired) throw new ResolverFailedError(name, 'a non-null field has no value');
     return value;
   };
+}
+
+function toolsIn(context: SharedContext): ReturnType<typeof readTools> {
+  const answer = countAnswers.get(context);
+  return answer ? withCounts(readTools(context), answer) : readTools(context);
 }
 
 /** graphql-js would await, throw or call such a value. */

@@ -9,3 +9,7 @@ export function canonicalJson(json: unknown): string {
   const members = Object.entries(json).sort(([a], [b]) => (a < b ? -1 : 1));
   return `{${members.map(([key, value]) => `${JSON.stringify(key)}:${canonicalJson(value)}`).join(',')}}`;
 }
+
+/** A value as JSON carries it. A resolver may give a bigint or a date. */
+export const plainJson = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value, (_, member) => (typeof member === 'bigint' ? String(member) : member)));

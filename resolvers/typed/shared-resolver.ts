@@ -6,6 +6,7 @@ import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
 import { effectCheckOf } from '../effect-check.ts';
 import { RequestMemory } from '../request-memory.ts';
+import { withCounts } from './counts.ts';
 import { shown } from './resolver-writer.ts';
 import { outlineOf, valueFrom } from './result-outline.ts';
 import { readTools, type SharedResolver, settledValue, writeTools } from './shared-tools.ts';
@@ -23,10 +24,16 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     const isMutation = parentType === schema.getMutationType();
     const parent = isMutation || parentType === schema.getQueryType() ? undefined : source;
     const run = (tools: object) => settledValue(resolver(parent, args, tools), `${parentType.name}.${fieldName}`);
-    return isMutation ? inTransaction(context, run) : run(readTools(context));
+    return isMutation ? inTransaction(context, run) : run(reportingTools(context));
   };
   sharedResolvers.add(resolve);
   return resolve;
+}
+
+function reportingTools(context: Context): object {
+  const { countReport } = context;
+  const tools = readTools(context);
+  return countReport ? withCounts(tools, (call) => countReport.count(call)) : tools;
 }
 
 /** What each run has returned, by the result of its request. An execution after the commit finds the value here. */

@@ -16,6 +16,7 @@ import type { Context, SubscriptionRoom } from '../../resolvers/context.ts';
 import type { Inspection } from '../../resolvers/inspection.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
+import { CountReport } from '../../resolvers/typed/count-report.ts';
 import { Warnings } from '../../resolvers/warnings.ts';
 import { openSourceStream } from '../../schema/graphql-versions.ts';
 import type { Attachments } from '../../uploads/records/attachments.ts';
@@ -66,7 +67,7 @@ type RunRequest = Pick<
 > & { readonly query?: string };
 
 /** An operation that selects only the schema needs no more of a context. */
-type SchemaContext = Pick<Context, 'turns'>;
+type SchemaContext = Pick<Context, 'turns' | 'countReport'>;
 
 /** Errors that are made public in one step: a millisecond. */
 const errorsAtOnce = 64;
@@ -121,6 +122,7 @@ export class Runner {
       heap: this.#options.heap,
       ofPlugins: request.ofPlugins,
       warnings: warns ? new Warnings(shown, definitions) : undefined,
+      countReport: transaction ? undefined : new CountReport(),
       asAdmin: () => {
         const raised = this.contextOf(
           { ...request, principal: { ...principal, isAdmin: true } },
@@ -157,9 +159,13 @@ export class Runner {
     context: SchemaContext,
     root?: unknown,
   ): MaybePromise<Result> {
+    const counts = operation.isIdentified && context.countReport;
+    counts?.begin();
     const executed = execute(this.#argumentsOf(operation, request, context, root));
     operation.repetition.learn(executed);
-    return executed instanceof Promise ? executed.then((result) => this.#resultOf(result)) : this.#resultOf(executed);
+    const finish = (result: ExecutionResult) =>
+      this.#resultOf(counts && result.data ? { ...result, data: counts.addTo(result.data) } : result);
+    return executed instanceof Promise ? executed.then(finish) : finish(executed);
   }
 
   /** Calls the resolver that opens the source of a subscription's events. */

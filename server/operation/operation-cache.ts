@@ -50,6 +50,8 @@ export interface Operation {
   readonly runsCustomResolvers: boolean;
   /** A36. True if its document selects a custom field that is not marked as shared. */
   readonly runsForEachToken: boolean;
+  /** V84. Set if it also selects what a device needs to merge the result with its rows. */
+  readonly isIdentified?: true;
   readonly cost: OperationCost;
   /** Executes the operation by a plan once it is repeated. */
   readonly repetition: Repetition;
@@ -109,7 +111,8 @@ export class Operations {
     if (known) return known;
     const document = withIdentities(this.#schema, operation.document);
     const definition = getOperationAST(document, operation.definition.name?.value) ?? operation.definition;
-    const made = { ...this.#operation(definition, { ...operation, document }, characters), cost: operation.cost };
+    const plain = this.#operation(definition, { ...operation, document }, characters);
+    const made: Operation = { ...plain, cost: operation.cost, isIdentified: true };
     this.#identified.set(operation, made);
     return made;
   }

@@ -5,6 +5,7 @@ import type { RequestError } from '../../connection/request-error.ts';
 import { anySignal } from '../../connection/signals.ts';
 import { guarded } from '../../connection/store.ts';
 import type { IdRead } from '../../device/reads.ts';
+import type { ServerValues } from '../../device/values/server-values.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import { isSameOperation } from '../api/syntax.ts';
@@ -43,6 +44,8 @@ export class AutoSync {
   readonly mostRows: number;
   /** The size of the server's values that are stored for a query. It counts against the budget. */
   bytesOf: (key: string) => number = () => 0;
+  /** The server's values that are stored for a query. The object is another one after each change. */
+  valuesOf: (key: string) => ServerValues | undefined = () => undefined;
   changeListener: (key: string) => void = () => {};
   /** Undefined until the second chunk has loaded (V98). */
   derived: DerivedScopes | undefined;

@@ -53,6 +53,7 @@ export class Derivation implements DerivedScopes {
     const surveys = new Surveys({
       shown: host.shown,
       changed,
+      valuesOf: (key) => autoSync.valuesOf(key),
       surveyed: (key) => autoSync.changeListener(key),
       hasOlderTab: () => kept.hasOlderTab,
     });

@@ -3,6 +3,7 @@ import type { Steps } from '../../../replica/environment/turns.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
 import { type Survey, surveyOf } from '../../device/needs/survey.ts';
 import { sameJson } from '../../device/results.ts';
+import type { ServerValues } from '../../device/values/server-values.ts';
 import type { ShownState } from '../rows/shown-state.ts';
 import { memberCountOf, needsOf, unionOf } from './arrangement.ts';
 import type { KeptQuery } from './kept-queries.ts';
@@ -10,12 +11,15 @@ import { meetsAll } from './widening.ts';
 
 export interface KnownSurvey extends Survey {
   readonly documents: KeptQuery['documents'];
+  /** The stored values from which it has taken its counts. */
+  readonly values: ServerValues | undefined;
   /** Whether the device had all that the query needs. If not, the query may turn out to need more. */
   readonly isMet: boolean;
 }
 
 export interface SurveysOptions {
   readonly shown: ShownState;
+  valuesOf(key: string): ServerValues | undefined;
   /** Is called if the needs or the scopes have changed. */
   changed(): void;
   /** Is called for each query that is new, or whose result may have changed. */
@@ -42,18 +46,22 @@ export class Surveys {
 
   /** Surveys a query again if that is due. @returns undefined if the device has no manifest */
   *of(key: string, query: KeptQuery): Steps<KnownSurvey | undefined> {
-    const { shown } = this.#options;
+    const { shown, valuesOf } = this.#options;
     const { request, documents } = query;
-    const run: typeof surveyOf = (ground, plan, rows) => surveyOf(ground, plan, rows, this.#includesSpareRows);
     for (let { engine } = shown; engine && !this.isCurrent(key, query); { engine } = shown) {
+      const values = valuesOf(key);
+      const run: typeof surveyOf = (ground, plan, rows) =>
+        surveyOf(ground, plan, rows, { includesSpareRows: this.#includesSpareRows, values });
       const survey = yield* engine.survey(request, documents, run);
-      if (engine === shown.engine) this.#take(key, survey, documents);
+      if (engine === shown.engine) this.#take(key, { ...survey, documents, values });
     }
     return this.known.get(key);
   }
 
   isCurrent(key: string, { documents }: KeptQuery): boolean {
-    return this.#current.has(key) && sameJson(this.known.get(key)?.documents, documents);
+    const known = this.known.get(key);
+    if (known?.dependsOnCounts && known.values !== this.#options.valuesOf(key)) return false;
+    return this.#current.has(key) && sameJson(known?.documents, documents);
   }
 
   drop(keys: readonly string[]): void {
@@ -81,12 +89,12 @@ export class Surveys {
     if (hasOtherScopes) this.#options.changed();
   }
 
-  #take(key: string, survey: Survey, documents: KeptQuery['documents']): void {
+  #take(key: string, survey: Omit<KnownSurvey, 'isMet'>): void {
     this.invalidate();
     const former = this.known.get(key);
     const { needs } = survey;
     const isMet = meetsAll(this.#met, needs);
-    this.known.set(key, { ...survey, documents, isMet });
+    this.known.set(key, { ...survey, isMet });
     this.#current.add(key);
     this.#options.surveyed(key);
     const isSame = former?.isMet === isMet && former.needs.hasAll(needs) && needs.hasAll(former.needs);

@@ -10,6 +10,7 @@ import { memoized } from '../../../common/memoized.ts';
 import { Lock } from '../../connection/lock.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
+import { isAddressOfCount } from '../../device/values/counts.ts';
 import type { ServerAnswer } from '../../device/values/server-answer.ts';
 import { isData, isStub, type ServerValues } from '../../device/values/server-values.ts';
 import type { ClientRequest } from '../api/requests.ts';
@@ -54,6 +55,12 @@ const withoutObjects = memoized(
   }),
 );
 
+const onlyCounts = memoized(
+  (values: ServerValues): ServerValues => ({
+    at: (address) => (isAddressOfCount(address) ? values.at(address) : undefined),
+  }),
+);
+
 export class KeptValues {
   readonly stored: StoredValues;
   readonly queue: RefreshQueue;
@@ -79,6 +86,7 @@ export class KeptValues {
     this.reads = reads;
     this.queue = new RefreshQueue(autoSync, () => this.upkeep?.wakeRefresh());
     autoSync.bytesOf = (key) => stored.all.get(key)?.json.length ?? 0;
+    autoSync.valuesOf = (key) => stored.all.get(key);
     autoSync.onDrop((keys) => this.#drop(keys));
     let wasConnected = status.get().isConnected;
     const leave = status.subscribe(() => {
@@ -113,14 +121,19 @@ export class KeptValues {
     return this.answers.get(key) ?? this.stored.all.get(key);
   }
 
-  /** The stored values of the same query with other `__typename` fields, such as its preload. */
+  /**
+   * The stored values of the same query with other `__typename` fields, such as its preload. Failing that, the counts
+   * of its last use with other variables: a count's key has its filter, so it serves only where it is right.
+   */
   #borrowed(request: ClientRequest): ServerValues | undefined {
+    let latest: { readonly usedAt: number; readonly values: ServerValues } | undefined;
     for (const [key, values] of this.stored.all) {
-      const other = this.#autoSync.queries.get(key)?.request;
-      if (other && sameJson(other.variables, request.variables) && isSameOperation(other, request))
-        return withoutObjects(values);
+      const other = this.#autoSync.queries.get(key);
+      if (other === undefined || !isSameOperation(other.request, request)) continue;
+      if (sameJson(other.request.variables, request.variables)) return withoutObjects(values);
+      if (other.usedAt >= (latest?.usedAt ?? 0)) latest = { usedAt: other.usedAt, values };
     }
-    return undefined;
+    return latest && onlyCounts(latest.values);
   }
 
   /** Keeps the server's answer to a query, unless it has no `data`, which says nothing about the values. */

@@ -50,6 +50,8 @@ export class ValueStoring {
     this.#kept.stored.set(key, fits ? storable : []);
     // The budget counts the values, so larger ones need a new plan (V68).
     if (autoSync.bytesOf(key) > formerBytes) autoSync.derived?.changed();
+    // With other counts, a resolver may read other rows.
+    else autoSync.derived?.wake();
     return fits && storable.length === values.length;
   }
 

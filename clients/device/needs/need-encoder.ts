@@ -6,7 +6,7 @@ import { fieldBelow, referenceIn, rootOf } from '../../../definitions/values.ts'
 import { isIdPath, storedPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
-import { canonicalJson } from '../../../replica/values/canonical-json.ts';
+import { canonicalJson, plainJson } from '../../../replica/values/canonical-json.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { decodeGlobalId } from '../../../resolvers/global-ids.ts';
 import { isTypedInput, type TypedInput } from '../../../resolvers/typed/filters.ts';
@@ -65,7 +65,7 @@ export class NeedEncoder {
     const collection = this.#definition.name;
     const others = parts.filter((part) => part !== varied).map((part) => this.#typed(part));
     if (others.includes(undefined)) return undefined;
-    const texts = [...new Set(others.map((other) => canonicalJson(asJson(other))))].sort();
+    const texts = [...new Set(others.map((other) => canonicalJson(plainJson(other))))].sort();
     const and: TypedInput[] = texts.map((text) => JSON.parse(text));
     const { path, member = '' } = (varied && this.#memberIn(varied)) ?? {};
     const orderBy = window?.order.map((field) => nested(this.#namesAt(field.path), field.direction));
@@ -140,7 +140,3 @@ export class NeedEncoder {
 const nested = ([name = '', ...inner]: readonly string[], value: unknown): TypedInput => ({
   [name]: inner.length > 0 ? nested(inner, value) : value,
 });
-
-/** A resolver may give a bigint or a date. */
-const asJson = (value: unknown): unknown =>
-  JSON.parse(JSON.stringify(value, (_, member) => (typeof member === 'bigint' ? String(member) : member)));

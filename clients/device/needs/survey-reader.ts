@@ -9,11 +9,14 @@ import { idPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
 import type { Page, PageCut, PageRequest } from '../../../replica/query/pages/page-request.ts';
+import { type CountCall, keyOfCount } from '../../../resolvers/typed/counts.ts';
 import type { Sight } from '../../../resolvers/typed/filters.ts';
 import type { Evidence } from '../coverage.ts';
 import { type Ground, hasId, LocalReader } from '../reader.ts';
-import { needsServer } from '../results.ts';
+import { NotSyncedError, needsServer } from '../results.ts';
 import { ConfirmedRow, type Row } from '../row.ts';
+import { countAnswers, countIn } from '../values/counts.ts';
+import type { ServerValues } from '../values/server-values.ts';
 import { SortedView } from '../views.ts';
 import { edges, shortageOf, type WindowRead } from '../window.ts';
 import { boundsOf } from './bounds.ts';
@@ -25,7 +28,19 @@ import { Needs, needOfIds } from './planned-needs.ts';
 /** So few values are likely constants of the query, such as the columns of a board. */
 const fewMembers = 8;
 
+/** Stands in until the server's number is stored. With 0, many resolvers would return before they read their page. */
+const standInCount = 1;
+
+export interface SurveyOptions {
+  /** Whether the page of a range also needs what the rows just beyond it refer to. */
+  readonly includesSpareRows?: boolean;
+  /** The query's stored values, whose counts may decide what a resolver reads. */
+  readonly values?: ServerValues | undefined;
+}
+
 export class SurveyReader extends LocalReader {
+  /** Whether some resolver has needed a count of the server. */
+  dependsOnCounts = false;
   readonly #needs = new Needs();
   /** For each further read, the needs of which any one would serve it. */
   readonly #choices: (readonly Need[])[] = [];
@@ -38,13 +53,24 @@ export class SurveyReader extends LocalReader {
 
   readonly #includesSpareRows: boolean;
 
-  /** @param includesSpareRows whether the page of a range also needs what the rows just beyond it refer to */
-  constructor(ground: Ground, includesSpareRows: boolean) {
+  constructor(ground: Ground, { includesSpareRows = true, values }: SurveyOptions) {
     super(ground);
     this.#includesSpareRows = includesSpareRows;
     this.shortages = [];
     const translated: Sight['translated'] = (filter, condition) => this.#conditions.set(filter, condition);
     Object.assign(this.context, { translated });
+    countAnswers.set(this.context, (call) => this.#count(call, values));
+  }
+
+  /** V160. A count needs no rows, and must not hide the reads that follow it. */
+  #count(call: CountCall, values: ServerValues | undefined): number {
+    try {
+      return call.run();
+    } catch (error) {
+      if (!(error instanceof NotSyncedError)) throw error;
+      this.dependsOnCounts = true;
+      return countIn(values, keyOfCount(call)) ?? standInCount;
+    }
   }
 
   /** Call it after the run. A read by two values, such as a post and a user, joins the family with many members. */

@@ -8,24 +8,26 @@ import type { Ground } from '../reader.ts';
 import type { IdRead, Reads } from '../reads.ts';
 import { ownRowsIn } from './own-rows.ts';
 import type { Needs } from './planned-needs.ts';
-import { SurveyReader } from './survey-reader.ts';
+import { type SurveyOptions, SurveyReader } from './survey-reader.ts';
 
 export interface Survey {
   readonly needs: Needs;
   /** The needs stay the same until a change touches these reads, or a missing scope comes. */
   readonly reads: Reads;
+  /** Whether the needs may also change with the server's counts. */
+  readonly dependsOnCounts?: boolean;
   /** Why the device cannot run the query at all. */
   readonly errors?: readonly GraphQLFormattedError[] | undefined;
 }
 
-/** @param documents further rows that the query needs @param includesSpareRows see `SurveyReader` @throws {Paused} */
+/** @param documents further rows that the query needs @throws {Paused} */
 export function surveyOf(
   ground: Ground,
   plan: Plan | undefined,
   documents: readonly IdRead[],
-  includesSpareRows = true,
+  options: SurveyOptions = {},
 ): Survey {
-  const reader = new SurveyReader(ground, includesSpareRows);
+  const reader = new SurveyReader(ground, options);
   for (const { collection, id } of documents) reader.needRow(collection, id);
   if (plan === undefined || plan.root === 'Mutation') return { needs: reader.needs(), reads: reader.reads };
   for (const field of plan.fields) {
@@ -40,7 +42,7 @@ export function surveyOf(
       if (error instanceof Paused) throw error;
     }
   }
-  return { needs: reader.needs(), reads: reader.reads };
+  return { needs: reader.needs(), reads: reader.reads, dependsOnCounts: reader.dependsOnCounts };
 }
 
 function withFirstEvent(field: PlannedField, { context }: SurveyReader): PlannedField {

@@ -2,6 +2,7 @@
  * V83. A hole costs only itself. It gets the server's value, or else a partial value if the request allows that, or
  *      else an error at its path.
  * V85. A document within a server's value is shown from its row, if the device has that.
+ * V160. A resolver that lacks only counts runs with the server's numbers.
  */
 import type { FormattedExecutionResult } from 'graphql';
 import { identityKey } from '../../../common/identity-key.ts';
@@ -20,7 +21,8 @@ import type { Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
 import { holeError, LackingRowsError, type NotSyncedError, needsServer } from '../results.ts';
 import { ConfirmedRow, rowOf, type Slot, WrittenRow } from '../row.ts';
-import type { QueryReader } from './query-reader.ts';
+import { addressOfCount, addressOfCountMark } from './counts.ts';
+import type { QueryReader, ServedCount } from './query-reader.ts';
 import type { Selection } from './selection.ts';
 import {
   type Address,
@@ -57,6 +59,8 @@ const guardedPaths = memoized((definition: CollectionDefinition) =>
 const isAttachment = (parent: unknown): parent is { readonly id: string } =>
   isData(parent) && 'through' in parent && typeof parent.id === 'string';
 
+const holdsList = ({ shape }: PlannedField): boolean => shape.kind === 'list' || shape.kind === 'object';
+
 export class QueryExecution extends Execution {
   /** Also those that are filled. */
   override holes: Hole[] = [];
@@ -66,6 +70,8 @@ export class QueryExecution extends Execution {
   /** The keys of the holes that have no value. */
   readonly #unfilled: string[] = [];
   readonly #kept: KeptValue[] = [];
+  /** The server's numbers that resolvers have used, by key. */
+  readonly #counts = new Map<string, number>();
   /** By a document in a server's value that is shown from its row. */
   readonly #stubs = new WeakMap<object, unknown>();
   readonly #marks: { stale?: true; partial?: true } = {};
@@ -84,9 +90,9 @@ export class QueryExecution extends Execution {
     this.#query = query;
   }
 
-  /** Whether some resolver has seen only a part of the rows that the server would give it. */
+  /** Whether some resolver has seen only a part of the server's rows, or a count that may not fit them. */
   get hasGuessedRows(): boolean {
-    return this.shortages.length > 0 || this.#marks.partial === true;
+    return this.shortages.length > 0 || this.#marks.partial === true || this.#counts.size > 0;
   }
 
   /** @param result of `run` @returns undefined if the server's values cannot be matched to the device's documents */
@@ -112,11 +118,30 @@ export class QueryExecution extends Execution {
   }
 
   protected override field(field: PlannedField, parent: unknown): unknown {
-    if (this.#isWithinUnsent || !this.#isUnsent(field, parent)) return this.#resolved(field, parent);
-    this.#isWithinUnsent = true;
+    const { servedCounts } = this.#reader;
+    const { length } = servedCounts;
+    const wasWithinUnsent = this.#isWithinUnsent;
+    this.#isWithinUnsent ||= this.#isUnsent(field, parent);
     const value = this.#resolved(field, parent);
-    this.#isWithinUnsent = false;
+    this.#isWithinUnsent = wasWithinUnsent;
+    if (servedCounts.length > length) this.#noteCounts(field, parent, servedCounts.splice(length));
     return value;
+  }
+
+  /** A served count is a filled hole: the query stays live at the server, and its result is stale without it. */
+  #noteCounts(field: PlannedField, parent: unknown, counts: readonly ServedCount[]): void {
+    this.#marks.stale = true;
+    for (const { key, value, reason } of counts) {
+      super.missed(field, parent, reason);
+      if (!this.#counts.has(key)) this.#keepPlain(addressOfCount(key), value);
+      this.#counts.set(key, value);
+    }
+    if (holdsList(field)) this.#keepPlain(addressOfCountMark(this.#address()), true);
+  }
+
+  #keepPlain(address: Address, value: number | boolean): void {
+    if (this.#query.request.keepsValues)
+      this.#kept.push({ key: keyOfAddress(address), value, owner: address.owner, documents: [] });
   }
 
   /** Whether an unsent write has created the field's document, or has changed the field, such as an attachment. */
@@ -198,8 +223,7 @@ export class QueryExecution extends Execution {
       if (request.keepsValues && this.errors.length === length) this.#keep(address, value, selection);
       return shown ?? undefined;
     }
-    const isList = field.shape.kind === 'list' || field.shape.kind === 'object';
-    const mayBePartial = request.partial === true || (request.partial && isList);
+    const mayBePartial = request.partial === true || (request.partial && holdsList(field));
     const partial = mayBePartial ? this.#partialValue(field, parent) : undefined;
     if (partial !== undefined) {
       this.#marks.partial = true;
@@ -255,7 +279,9 @@ export class QueryExecution extends Execution {
   #partialValue(field: PlannedField, parent: unknown): unknown {
     const reader = this.#reader;
     try {
-      const leniency = { partial: this.#query.request.partial, isInNewRow: this.#isInNewRow() };
+      // A row that has moved into a stored page may need a count of its own. That must not cost the whole page.
+      const guessesCounts = this.#valueAt(addressOfCountMark(this.#address())) === true;
+      const leniency = { partial: this.#query.request.partial, isInNewRow: this.#isInNewRow(), guessesCounts };
       const value = reader.leniently(leniency, () => field.resolve(parent, field.args, reader.context, field.info));
       return value == null && field.shape.isRequired
         ? undefined

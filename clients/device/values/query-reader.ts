@@ -3,12 +3,16 @@ import { atOnce, done, type Steps } from '../../../replica/environment/turns.ts'
 import { idPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { Page, PageCut, PageRequest } from '../../../replica/query/pages/page-request.ts';
+import { type CountCall, keyOfCount } from '../../../resolvers/typed/counts.ts';
 import type { LocalRequest } from '../engine-types.ts';
-import { LocalReader, type Shortage } from '../reader.ts';
+import { type Ground, LocalReader, type Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
-import type { NotSyncedError } from '../results.ts';
+import { NotSyncedError } from '../results.ts';
 import { ConfirmedRow, type Row } from '../row.ts';
 import { SortedView } from '../views.ts';
+import { shortageOf } from '../window.ts';
+import { countAnswers, countIn } from './counts.ts';
+import type { ServerValues } from './server-values.ts';
 
 /** A filter has the matches behind a reference as a list of ids. */
 function negatesList(filter: Filter, isNegated = false): boolean {
@@ -20,17 +24,37 @@ function negatesList(filter: Filter, isNegated = false): boolean {
 interface Leniency extends Pick<LocalRequest, 'partial'> {
   /** Whether the field belongs to a document that an unsent mutation has created. */
   readonly isInNewRow: boolean;
+  /** Whether the rows on the device stand in for a count that the server has not reported. */
+  readonly guessesCounts: boolean;
 }
+
+/** V160. A number of the server that a resolver has got from `count`. */
+export interface ServedCount {
+  readonly key: string;
+  readonly value: number;
+  /** Why the device could not count. */
+  readonly reason: NotSyncedError;
+}
+
+const anyRows: Leniency = { partial: true, isInNewRow: false, guessesCounts: true };
 
 export class QueryReader extends LocalReader {
   override shortages: Shortage[] = [];
   /** The document behind a reference that the device has lacked last. */
   missedTarget: IdRead | undefined;
+  readonly servedCounts: ServedCount[] = [];
+  readonly #values: ServerValues | undefined;
   #leniency: Leniency | undefined;
   /** Whether a lenient read has followed a filter's reference into rows that the device has completely. */
   #hasFollowed = false;
   /** Set once a lenient read has followed a filter's reference into rows that may be missing. */
   #guessedMatches: NotSyncedError | undefined;
+
+  constructor(ground: Ground, values: ServerValues | undefined) {
+    super(ground);
+    this.#values = values;
+    countAnswers.set(this.context, (call) => this.#count(call));
+  }
 
   /** V88. Runs a resolver over the rows that are there. @throws {NotSyncedError} a missing row could add a match */
   leniently<Value>(leniency: Leniency, read: () => Value): Value {
@@ -54,7 +78,7 @@ export class QueryReader extends LocalReader {
   }
 
   override page(request: PageRequest): Steps<Page> {
-    if (this.#leniency) return done(this.#presentPage(request));
+    if (this.#leniency && !this.#isInWindow(request)) return done(this.#presentPage(request));
     const page = atOnce(super.page(request));
     // A window may have all rows of a page, but not their number.
     const known = () => (this.#leniency ? this.#presentPage(request) : page);
@@ -77,6 +101,42 @@ export class QueryReader extends LocalReader {
   override cover(collection: string, filter: Filter | undefined): void {
     if (!this.#leniency || this.#leniency.partial === 'ranges') super.cover(collection, filter);
     else if (this.#guessedMatches && filter && negatesList(filter)) this.miss(this.#guessedMatches);
+  }
+
+  /** Prefers the exact number, then the server's last, and then that of the rows which a lenient read may use. */
+  #count(call: CountCall): number {
+    const leniency = this.#leniency;
+    const shortageCount = this.shortages.length;
+    try {
+      this.#leniency = undefined;
+      return call.run();
+    } catch (error) {
+      if (!(error instanceof NotSyncedError)) throw error;
+      // No larger window would help a count.
+      this.shortages.length = shortageCount;
+      const served = this.#servedCount(call, error);
+      if (served !== undefined) return served;
+      if (leniency === undefined) throw error;
+      this.#leniency = leniency.guessesCounts ? anyRows : leniency;
+      return call.run();
+    } finally {
+      this.#leniency = leniency;
+    }
+  }
+
+  #servedCount(call: CountCall, miss: NotSyncedError): number | undefined {
+    const key = keyOfCount(call);
+    const value = countIn(this.#values, key);
+    if (value === undefined) return undefined;
+    const reason = new NotSyncedError(`count('${call.collection}') gives the server's last number, as ${miss.message}`);
+    this.servedCounts.push({ key, value, reason });
+    return value;
+  }
+
+  /** A resolver may read a page that the device has completely, beside one that it has only in part. */
+  #isInWindow(request: PageRequest): boolean {
+    if (this.#leniency?.partial !== 'ranges') return false;
+    return [...this.windowReads(request, this.cutOf(request))].some((read) => shortageOf(read) === 0);
   }
 
   #presentPage(request: PageRequest): Page {
