@@ -11,6 +11,8 @@ import { openSource } from '../import/document-source.ts';
 import { line, withReadingOptions } from '../import/reading-options.ts';
 import { collectionFor } from '../infer/names.ts';
 import { proposalOfFile, proposalOfStored } from '../infer/proposals.ts';
+import { proposalOfSchema } from '../infer/sdl/proposal.ts';
+import { isSchemaFile, readSchemaFile } from '../infer/sdl/schema-files.ts';
 import { definitionsSource } from '../infer/source.ts';
 
 interface Options extends FileOptions {
@@ -18,6 +20,8 @@ interface Options extends FileOptions {
   readonly id?: string;
   readonly url: string;
 }
+
+type Flags = Omit<Options, 'format'> & { readonly format?: Options['format'] | 'graphql' };
 
 /** It writes nothing before its end, so Ctrl-C may end it at once. */
 const stopped = new AbortController().signal;
@@ -29,16 +33,35 @@ function warn(topic: string, message: string): void {
 }
 
 export const command = new Command('infer')
-  .description('Prints a definitions file for the data of a file, or for the stored documents of a collection.')
-  .argument('[file]', 'any file that tideline import reads; - reads standard input')
+  .description('Prints a definitions file for the data of a file, for a GraphQL schema, or for a stored collection.')
+  .argument('[file...]', 'a file that tideline import reads, or the .graphql files of a schema; - is standard input')
   .option('--collection <name>', "by default the file's name; without a file, the collection of a running server")
   .option('--id <field>', "the field whose value is to become the document's _id")
   .addOption(urlOption())
   .option('--to <line>', 'the last line (or element) to read', line);
 
-withReadingOptions(command).action(async (path: string | undefined, options: Options) => {
-  process.stdout.write(await (path === undefined ? ofStored(options) : ofFile(path, options)));
+withReadingOptions(command, 'graphql').action(async (paths: readonly string[], flags: Flags) => {
+  process.stdout.write(await definitionsFor(paths, flags));
 });
+
+function definitionsFor(paths: readonly string[], { format, ...others }: Flags): Promise<string> {
+  const [path, second] = paths;
+  if (path === undefined) return ofStored(others);
+  if (format === 'graphql') return ofSchema(paths, others);
+  if (format === undefined && paths.every(isSchemaFile)) return ofSchema(paths, others);
+  if (second !== undefined) throw new Error('name one file of data, or only the .graphql files of a schema');
+  return ofFile(path, { ...others, format });
+}
+
+async function ofSchema(paths: readonly string[], { collection, id, encoding }: Options): Promise<string> {
+  if (collection !== undefined || id !== undefined)
+    throw new Error('a schema names its own collections and ids: leave out --collection and --id');
+  const sources = [];
+  for (const path of paths) sources.push(await readSchemaFile(path, encoding));
+  const { definitions, notes } = proposalOfSchema(sources);
+  if (!process.stdout.isTTY) console.error(notes.join('\n'));
+  return definitions;
+}
 
 async function ofStored({ collection, url }: Options): Promise<string> {
   if (collection === undefined) throw new Error('name a file, or a stored collection with --collection');
@@ -48,7 +71,7 @@ async function ofStored({ collection, url }: Options): Promise<string> {
 }
 
 async function ofFile(path: string, options: Options): Promise<string> {
-  const { collection = collectionFor(basename(path)), id } = options;
+  const { collection = collectionFor(basename(path), options.list), id } = options;
   await using source = await openSource(path);
   const proposal = await proposalOfFile(source, { ...options, idField: id, stopped, warn });
   const { fields, idField, offeredId, convertedKeys } = proposal;

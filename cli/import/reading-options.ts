@@ -16,10 +16,11 @@ const separator = (text: string) =>
 const names = (text: string) => text.split(',');
 export const line = wholeNumber(1, Number.MAX_SAFE_INTEGER);
 
-export const withReadingOptions = (command: Command): Command =>
+/** @param otherFormats those that only this command reads */
+export const withReadingOptions = (command: Command, ...otherFormats: readonly string[]): Command =>
   command
     .optionsGroup('If the file leaves it open:')
-    .addOption(new Option('--format <format>', 'csv also stands for TSV').choices(['json', 'csv']))
+    .addOption(new Option('--format <format>', 'csv also stands for TSV').choices(['json', 'csv', ...otherFormats]))
     .option(
       '--encoding <name>',
       'such as windows-1251',

@@ -1,6 +1,7 @@
 /** GraphQL names for users' texts, which may be in any script. */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { capitalised, reservedFields } from '../../definitions/names.ts';
+import type { Path } from '../../replica/values/keypath.ts';
 
 const pairs = (letters: string, spellings: string) =>
   spellings.split(' ').map((spelling, at) => [letters.charAt(at), spelling.replace('-', '')] as const);
@@ -41,9 +42,14 @@ export function collectionNameOf(fileName: string): string {
 export const isDefinable = (collection: string): boolean =>
   /^(?!__)[A-Za-z_]\w*$/.test(collection) && collection.length <= documentLimits.collectionCharacters;
 
+/** The keys that APIs put around any list, as in `data.users.nodes`. */
+const wrappingKey = /^(?:data|items|nodes|edges|results?|rows|records|docs|documents|values?|hits)$/i;
+
 /** A name that a definition can have: `seattle-weather.csv` becomes `seattleWeather`, `2024 data.csv` `data2024`. */
-export function collectionFor(fileName: string): string {
-  const stem = collectionNameOf(fileName);
+export function collectionFor(fileName: string, list: Path = []): string {
+  // A file may have several lists, which must not end in one collection.
+  const key = list.findLast((one) => !wrappingKey.test(one));
+  const stem = collectionNameOf(key === undefined ? fileName : `${key}.json`);
   if (isDefinable(stem) && !(stem in Object.prototype)) return stem;
   const words = wordsOf(stem);
   const first = words.findIndex((word) => /^[a-z]/.test(word));
@@ -69,8 +75,23 @@ export function typeFor(collection: string): string {
   return /^[A-Z]/.test(name) ? name : `Row${name}`;
 }
 
+const plurals: readonly (readonly [RegExp, string])[] = [
+  [/([Pp])erson$/, '$1eople'],
+  [/([Cc])hild$/, '$1hildren'],
+  [/([^aeiou])y$/, '$1ies'],
+  [/(ss|us|x|z|sh|ch)$/, '$1es'],
+  [/s?$/, 's'],
+];
+
+/** `orderItems` for `OrderItem`, `smsLogs` for `SMSLog`. A name that looks like a plural stays as it is. */
+export function pluralOf(type: string): string {
+  const name = type.replace(/^[A-Z]+?(?=[A-Z][a-z]|[^A-Z]|$)/, (capitals) => capitals.toLowerCase());
+  const [ending, plural] = plurals.find(([pattern]) => pattern.test(name)) ?? [/$/, 's'];
+  return name.replace(ending, plural).slice(0, longestName);
+}
+
 /** Clients' objects inherit some names, and the API uses others in documents and their groups. */
-const isReserved = (name: string, isTop: boolean): boolean =>
+export const isReserved = (name: string, isTop: boolean): boolean =>
   name in Object.prototype || name === 'toJSON' || (isTop && (reservedFields.has(name) || name === 'conflicts'));
 
 /**

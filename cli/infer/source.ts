@@ -12,43 +12,9 @@ import {
   typeNames,
 } from '../../definitions/names.ts';
 import { shown } from '../client/notation.ts';
+import { type Code, laidOut, lineColumns, literal, named, objectOf } from './code.ts';
 import { fieldNames, isDefinable, typeFor } from './names.ts';
 import type { ProposedField, ProposedFields } from './survey.ts';
-
-/** A string of JavaScript. JSON leaves U+2028 and the marks that turn the direction of text as they are. */
-function literal(text: string): string {
-  const json = printable(JSON.stringify(text));
-  return text.includes("'")
-    ? json
-    : `'${json.slice(1, -1).replace(/\\(.)/g, (all, one) => (one === '"' ? one : all))}'`;
-}
-
-/** Source text, whose lists of parts take one line if they fit, and else a line for each part. */
-type Code = string | { readonly open: string; readonly parts: readonly Code[]; readonly close: string };
-
-const columns = 120;
-
-function flat(code: Code): string {
-  if (typeof code === 'string') return code;
-  const space = code.close === '}' ? ' ' : '';
-  return `${code.open}${space}${code.parts.map(flat).join(', ')}${space}${code.close}`;
-}
-
-/** As formatters have it, the last object or list of a call begins on the call's line if all before it fits there. */
-function laidOut(code: Code, indent: string, used = indent.length): string {
-  if (typeof code === 'string' || used + flat(code).length < columns) return flat(code);
-  const [others, last] = [code.parts.slice(0, -1), code.parts.at(-1) ?? ''];
-  const start = `${code.open}${others.map((part) => `${flat(part)}, `).join('')}`;
-  const isHugged = code.close === ')' && !isText(last) && last.close !== ')' && !start.endsWith('}, ');
-  if (isHugged && indent.length + start.length < columns) return `${start}${laidOut(last, indent, columns)})`;
-  const lines = code.parts.map((part) => `${indent}  ${laidOut(part, `${indent}  `)},\n`);
-  return `${code.open}\n${lines.join('')}${indent}${code.close}`;
-}
-
-const isText = (code: Code): code is string => typeof code === 'string';
-const objectOf = (parts: readonly Code[]): Code => ({ open: '{', parts, close: '}' });
-const named = (name: string, code: Code): Code =>
-  isText(code) ? `${name}: ${code}` : { ...code, open: `${name}: ${code.open}` };
 
 /** What a definitions file has already. */
 export interface Surroundings {
@@ -146,7 +112,7 @@ function collectionCode(collection: string, fields: ProposedFields, surroundings
 
 /** One member of `defineCollections({ … })`, without its indentation and its comma. @throws {Error} */
 export const collectionSource = (collection: string, fields: ProposedFields, at: Surroundings, indent: string) =>
-  laidOut(collectionCode(collection, fields, at), indent, columns);
+  laidOut(collectionCode(collection, fields, at), indent, lineColumns);
 
 export const importSource = (helpers: readonly string[]): string =>
   `import ${laidOut(objectOf(helpers), '', "import  from 'tideline'".length)} from 'tideline';`;

@@ -49,6 +49,12 @@ export const inferLimits = {
   enumerationRepeats: 4,
   /** A first column that is not called an id is none if it has fewer rows: they may differ by chance. */
   unnamedIds: 20,
+  /** Of one file of a GraphQL schema, whose syntax tree is kept in memory. GitHub's has 1.4 million. */
+  schemaCharacters: 5_000_000,
+  /** Embedded types of a schema that are nested deeper become `json`. */
+  schemaDepth: 6,
+  /** The `reserve` of a proposed sequence: the documents that a device can number while it is offline. */
+  reservedNumbers: 20,
   /** How long the console waits for the server's restart after it has saved a definition. */
   restartMilliseconds: 120_000,
 } as const;

@@ -184,6 +184,7 @@ export const folders: readonly Folder[] = [
   { path: 'cli/import/' },
   { path: 'cli/export/' },
   { path: 'cli/infer/' },
+  { path: 'cli/infer/sdl/' },
   { path: 'cli/check/' },
   { path: 'cli/access/' },
   { path: 'cli/site/' },

@@ -1,0 +1,105 @@
+/** Writes planned collections as source text. The SDL's texts enter it only as GraphQL names, or through `literal`. */
+import { inferLimits } from '../../../common/limits/commands.ts';
+import { type Code, laidOut, lineColumns, literal, named, objectOf } from '../code.ts';
+import { importSource } from '../source.ts';
+import type { Grant, Plan, PlannedCollection, PlannedField, PlannedFields, Shape } from './plan.ts';
+
+const listOf = (parts: readonly Code[]): Code => ({ open: '[', parts, close: ']' });
+const textsOf = (texts: readonly string[]): Code => listOf(texts.map(literal));
+
+/** An object of the options that have a value, as a last argument; none if it would be empty. */
+function optionsOf(options: Readonly<Record<string, Code | undefined | false>>): readonly Code[] {
+  const parts = Object.entries(options).flatMap(([name, code]) => (code ? named(name, code) : []));
+  return parts.length === 0 ? [] : [objectOf(parts)];
+}
+
+class Writer {
+  readonly helpers = new Set(['defineCollections']);
+
+  collection({ name, type, plural, fields, indexes, unique, access }: PlannedCollection): Code {
+    const rules = [...access].map(([action, grants]) => named(action, this.#grants(grants)));
+    const options = optionsOf({
+      plural: plural && literal(plural),
+      unique: unique.length > 0 && listOf(unique.map(textsOf)),
+      indexes: indexes.length > 0 && listOf(indexes.map(textsOf)),
+      access: rules.length > 0 && objectOf(rules),
+    });
+    return named(name, this.#call('collection', literal(type), this.#fields(fields), ...options));
+  }
+
+  #helper(name: string): string {
+    this.helpers.add(name);
+    return name;
+  }
+
+  #call(helper: string, ...parts: readonly Code[]): Code {
+    return { open: `${this.#helper(helper)}(`, parts, close: ')' };
+  }
+
+  #fields(fields: PlannedFields): Code {
+    return objectOf([...fields].map(([name, field]) => named(name, this.#field(field))));
+  }
+
+  #field({ shape, setBy, read, write, ...field }: PlannedField): Code {
+    const value = typeof field.default === 'string' ? literal(field.default) : JSON.stringify(field.default);
+    return this.#shape(shape, {
+      required: field.required === true && 'true',
+      default: value,
+      onCreate: setBy?.kind === 'claim' ? this.#claim(setBy.claim) : setBy?.kind === 'creation' && this.#helper('now'),
+      onWrite: setBy?.kind === 'write' && this.#helper('now'),
+      was: field.was && literal(field.was),
+      read: read && this.#grants(read),
+      write: write && this.#grants(write),
+      description: field.description && literal(field.description),
+    });
+  }
+
+  #shape(shape: Shape, options: Parameters<typeof optionsOf>[0] = {}): Code {
+    switch (shape.kind) {
+      case 'enumeration':
+        return this.#call(shape.kind, literal(shape.name), textsOf(shape.values), ...optionsOf(options));
+      case 'reference': {
+        const reverse = shape.reverse && literal(shape.reverse);
+        return this.#call(shape.kind, literal(shape.to), ...optionsOf({ reverse, ...options }));
+      }
+      case 'list':
+      case 'setOf':
+        return this.#call(shape.kind, this.#shape(shape.of), ...optionsOf(options));
+      case 'map':
+        return this.#call(shape.kind, this.#fields(shape.fields), ...optionsOf(options));
+      case 'sequence':
+        return this.#call(shape.kind, ...optionsOf({ reserve: String(inferLimits.reservedNumbers), ...options }));
+      default:
+        return this.#call(shape.kind, ...optionsOf(options));
+    }
+  }
+
+  #claim(name: string): Code {
+    return this.#call('claim', literal(name));
+  }
+
+  #grants(grants: readonly Grant[]): Code {
+    const codes = grants.map((grant) => this.#grant(grant));
+    const [only, second] = codes;
+    return only !== undefined && second === undefined ? only : listOf(codes);
+  }
+
+  #grant(grant: Grant): Code {
+    if (grant.to === 'roles') return this.#call('role', ...grant.roles.map(literal));
+    if (grant.to !== 'matching') return this.#helper(grant.to);
+    const filter = objectOf([named(grant.field, objectOf([named(grant.test, this.#claim(grant.claim))]))]);
+    return this.#call('signedIn', grant.isBeforeOnly ? objectOf([named('before', filter), 'after: true']) : filter);
+  }
+}
+
+export function planSource({ collections, options }: Plan): string {
+  const writer = new Writer();
+  const members = collections.map((one) => `  ${laidOut(writer.collection(one), '  ', lineColumns)},\n`);
+  return `${importSource([...writer.helpers].sort())}
+
+const collections = {
+${members.join('')}};
+
+export default defineCollections(collections${options === undefined ? '' : `, ${options}`});
+`;
+}

@@ -1,0 +1,65 @@
+/** Guesses which object types of a plain SDL are stored as documents. */
+import { fieldsOf, type Schema, type SchemaField, type SchemaType } from './schema.ts';
+
+const pageName = /(?:Connection|Edge|PageInfo)$/;
+const payloadName = /(?:Payload|Response|Result|Output|Error|Success)$/;
+const pagingField = /count|total|cursor|^has[A-Z]|page|token|offset|limit|^(?:next|prev)|^(?:ok|success|errors?)$/i;
+
+export const idFieldOf = (type: SchemaType): SchemaField | undefined => type.fields.get('id') ?? type.fields.get('_id');
+
+const isRoot = ({ roots }: Schema, { name }: SchemaType): boolean => Object.values(roots).includes(name);
+
+export function objectTypeOf(schema: Schema, field: SchemaField): SchemaType | undefined {
+  const type = schema.types.get(field.type);
+  return type?.kind === 'object' && !isRoot(schema, type) ? type : undefined;
+}
+
+/** The field with the rows of a connection, an edge or a page; undefined for any other type. */
+function contentOf(schema: Schema, type: SchemaType): SchemaField | undefined {
+  if (idFieldOf(type) !== undefined) return undefined;
+  const relay = type.fields.get('nodes') ?? type.fields.get('edges') ?? type.fields.get('node');
+  if (relay !== undefined) return relay;
+  const [content, other] = fieldsOf(type).filter((field) => {
+    const isRows = field.lists > 0 && objectTypeOf(schema, field) !== undefined && !/^errors$/.test(field.name);
+    return isRows || !pagingField.test(field.name);
+  });
+  if (content === undefined || other !== undefined) return undefined;
+  return content.lists > 0 && objectTypeOf(schema, content) !== undefined ? content : undefined;
+}
+
+/** What a field leads to, through a connection and its edges. */
+export function rowsOf(schema: Schema, field: SchemaField): { readonly type: string; readonly isPaged: boolean } {
+  const inside = (outer: SchemaField) => {
+    const type = objectTypeOf(schema, outer);
+    return (type && contentOf(schema, type)) ?? outer;
+  };
+  const content = inside(inside(field));
+  return { type: content.type, isPaged: content !== field };
+}
+
+/** Whether the type only carries other values to a client. */
+export function isWrapper(schema: Schema, type: SchemaType): boolean {
+  if (isRoot(schema, type) || contentOf(schema, type) !== undefined) return true;
+  return idFieldOf(type) === undefined && (pageName.test(type.name) || payloadName.test(type.name));
+}
+
+export function storedTypes(schema: Schema): readonly SchemaType[] {
+  const objects = [...schema.types.values()].filter(({ kind }) => kind === 'object');
+  const queries = fieldsOf(schema.types.get(schema.roots.query));
+  const fetched = new Set(queries.flatMap((query) => fetchedBy(schema, query)));
+  const readFields = objects.flatMap((type) => (isRoot(schema, type) ? [] : fieldsOf(type)));
+  const read = new Set([...queries, ...readFields].map(({ type }) => type));
+  return objects.filter((type) => {
+    if (isWrapper(schema, type)) return false;
+    if (idFieldOf(type) === undefined) return fetched.has(type.name);
+    // `DeletePostPayload { id }` has an id, while `TestResult` is stored if a query can read it.
+    return read.has(type.name) || !payloadName.test(type.name);
+  });
+}
+
+/** The type that a query lists, or finds by one of the type's fields. */
+function fetchedBy(schema: Schema, query: SchemaField): readonly string[] {
+  const { type, isPaged } = rowsOf(schema, query);
+  const findsOne = query.parameters.some(({ name }) => schema.types.get(type)?.fields.has(name));
+  return isPaged || query.lists > 0 || findsOne ? [type] : [];
+}
