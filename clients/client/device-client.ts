@@ -114,7 +114,7 @@ export class DeviceClient {
 
   readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
     try {
-      const request = requestOf(document, variables, options);
+      const request = requestOf(document, variables, options, 'with files');
       if (request.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
       if (request.kind === 'mutation') return await this.#mutate(request, options);

@@ -6,26 +6,43 @@ const deepest = 256;
 
 type Path = readonly string[];
 
+/** @returns what stands for the file in the JSON */
+type OnFile = (file: Blob, path: Path) => unknown;
+
+interface Walk {
+  readonly path: string[];
+  readonly parents: object[];
+  readonly onFile: OnFile | undefined;
+}
+
+const kindOf = (value: unknown): string => Object.prototype.toString.call(value).slice('[object '.length, -1);
+
+/** The file may come from another frame, whose classes differ. */
+const isFile = (value: unknown): value is Blob => ['File', 'Blob'].includes(kindOf(value));
+
 /**
  * Integers beyond 2^53 become `$int64` or `$uint64`, dates and other objects with `toJSON` what that returns, and
  * members that are undefined are left out.
- * @param path names the value in the error
+ * @param path names the value in the error @param onFile without it, a file is refused
  * @throws {RequestError} BAD_USER_INPUT: JSON cannot hold a part of the value
  */
-export const jsonFieldsOf = (fields: object, path: Path): Record<string, unknown> =>
-  members(fields, [...path], [fields]);
+export const jsonFieldsOf = (fields: object, path: Path, onFile?: OnFile): Record<string, unknown> =>
+  members(fields, { path: [...path], parents: [fields], onFile });
 
 export const documentJson = (id: string, fields: object): Record<string, unknown> =>
   jsonFieldsOf(fields, [`document ${JSON.stringify(id)}`]);
 
-function converted(given: unknown, path: string[], parents: object[]): unknown {
+function converted(given: unknown, walk: Walk): unknown {
+  const { path, parents, onFile } = walk;
   const value = hasToJson(given) && !isInvalidDate(given) ? given.toJSON() : given;
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value;
   if (typeof value === 'number' && Number.isFinite(value)) return value;
   if (typeof value === 'bigint') return integer(value, path);
   if (typeof value === 'number' || value === undefined) throw refusal(path, `is ${value}`, 'write a value, or null');
   if (isInvalidDate(value)) throw refusal(path, 'is an invalid Date', 'write a valid one, or null');
-  const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (onFile && isFile(value)) return onFile(value, [...path]);
+  const kind = kindOf(value);
+  if (onFile && kind === 'FileList') return converted(Array.from(Object(value)), walk);
   if (typeof value !== 'object' || (kind !== 'Object' && kind !== 'Array')) {
     throw refusal(path, `is of the type ${kind}`, 'write a plain object, a list or a text');
   }
@@ -33,26 +50,26 @@ function converted(given: unknown, path: string[], parents: object[]): unknown {
   if (parents.length >= deepest) throw refusal(path.slice(0, 4), 'is nested too deeply', 'make it flatter');
   parents.push(value);
   const json = Array.isArray(value)
-    ? Array.from(value, (item, index) => member(item, String(index), path, parents))
-    : members(value, path, parents);
+    ? Array.from(value, (item, index) => member(item, String(index), walk))
+    : members(value, walk);
   parents.pop();
   return json;
 }
 
-function members(object: object, path: string[], parents: object[]): Record<string, unknown> {
+function members(object: object, walk: Walk): Record<string, unknown> {
   // Libraries that copy an object make its prototype of this key, or drop it.
-  if (Object.hasOwn(object, '__proto__')) throw refusal(path, 'has the key __proto__', 'give it another name');
+  if (Object.hasOwn(object, '__proto__')) throw refusal(walk.path, 'has the key __proto__', 'give it another name');
   return Object.fromEntries(
     Object.entries(object)
       .filter(([, value]) => value !== undefined)
-      .map(([key, value]) => [key, member(value, key, path, parents)]),
+      .map(([key, value]) => [key, member(value, key, walk)]),
   );
 }
 
-function member(value: unknown, key: string, path: string[], parents: object[]): unknown {
-  path.push(key);
-  const json = converted(value, path, parents);
-  path.pop();
+function member(value: unknown, key: string, walk: Walk): unknown {
+  walk.path.push(key);
+  const json = converted(value, walk);
+  walk.path.pop();
   return json;
 }
 

@@ -3,6 +3,7 @@ import type { DocumentNode, FormattedExecutionResult, GraphQLError } from 'graph
 import { memoized } from '../../common/memoized.ts';
 import { fieldAt } from '../../definitions/values.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
+import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { ConflictShape } from '../../resolvers/document.ts';
 import { decodeGlobalId } from '../../resolvers/global-ids.ts';
 import type { Manifest } from '../../resolvers/manifest.ts';
@@ -132,6 +133,22 @@ export class Engine implements LocalEngine {
     if (!changes.isEmpty) this.#watches.show(changes);
   }
 
+  /** Call it before the first query. */
+  useFileUrls(urlOf: Ground['urlOf']): void {
+    this.#ground = { ...this.#ground, urlOf };
+  }
+
+  /** Runs the watches again that show these files, whose URLs have changed. */
+  showFiles(ids: readonly string[]): void {
+    const changes = new Changes();
+    for (const id of ids) changes.add(attachmentsCollection, id);
+    if (!changes.isEmpty) this.#watches.show(changes);
+  }
+
+  watchedReads(): Iterable<Reads> {
+    return this.#watches.reads();
+  }
+
   /** V65. What may have changed the needs of queries since the last call, but for derived scopes. */
   takeChanges(): Changes {
     const changes = this.#changes;
@@ -149,7 +166,9 @@ export class Engine implements LocalEngine {
       // A plan remembers its filters, but each run must see them made.
       const plan = this.#planOf(request);
       if (!(plan instanceof Plan)) return { ...run(this.#ground, undefined, documents), errors: plan.errors };
-      const outcome = this.#store.pace.within(steps, () => run(this.#ground, plan, documents));
+      // A survey shows nothing, so it loads no file.
+      const ground = { ...this.#ground, urlOf: () => '' };
+      const outcome = this.#store.pace.within(steps, () => run(ground, plan, documents));
       if (!(outcome instanceof Paused)) return outcome;
       try {
         yield* outcome.rest;

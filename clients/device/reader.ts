@@ -8,7 +8,12 @@ import { cutOf, type Page, type PageCut, type PageRequest } from '../../replica/
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { SharedContext, SharedReader } from '../../resolvers/shared-context.ts';
-import type { AttachmentRecord } from '../../uploads/records/attachments.ts';
+import {
+  type AttachmentRecord,
+  attachmentIdsIn,
+  attachmentRecord,
+  fileUrlMark,
+} from '../../uploads/records/attachments.ts';
 import type { Api } from './api.ts';
 import type { Coverage, Evidence } from './coverage.ts';
 import type { Growth } from './engine-types.ts';
@@ -25,7 +30,7 @@ export interface Ground {
   readonly coverage: Coverage;
   readonly version: Version;
   /** Undefined if the device cannot show the file. */
-  readonly urlOf?: ((file: AttachmentRecord) => string | undefined) | undefined;
+  readonly urlOf?: ((file: AttachmentRecord, ofServer?: string) => string | undefined) | undefined;
 }
 
 const turns = { run: atOnce, runNow: atOnce };
@@ -135,6 +140,14 @@ export class LocalReader implements SharedReader, Evidence {
   /** S21. Only the fields that the server answers depend on it. */
   awaits(): boolean {
     return false;
+  }
+
+  /** A stored value of the server may be a URL from `fileUrl`, which expires and fails offline. The device's does not. */
+  withOwnUrl(value: string): string {
+    const [id] = value.endsWith(fileUrlMark) ? attachmentIdsIn(value) : [];
+    const row = id === undefined ? undefined : this.slot(attachmentsCollection, id);
+    const file = row && attachmentRecord(row);
+    return (file && this.ground.urlOf?.(file, value)) ?? value;
   }
 
   /** The matches that the device has, by id. */

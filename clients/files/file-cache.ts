@@ -58,6 +58,13 @@ export class FileCache {
     if (!this.mayKeep(id)) await this.drop(id, (entry) => !isAdded(entry) && !this.mayKeep(id));
   }
 
+  /** Deletes a file from a mutation's variables, unless a mutation or a row still needs it. @throws {StorageError} */
+  async free(id: string): Promise<void> {
+    const isNeeded = ({ own }: FileEntry) => !own?.isVariable || own.isAttached || own.discardedFor !== undefined;
+    const mayGo = (entry: FileEntry) => !isNeeded(entry) && !this.named.has(id) && !this.inRows.has(id);
+    if (this.#store.entries.get(id)?.own?.isVariable) await this.#delete(id, mayGo);
+  }
+
   /** Deletes a file and its thumbnails. @throws {StorageError} */
   async drop(id: string, mayGo: (entry: FileEntry) => boolean): Promise<void> {
     for (const key of [...(this.#keysById.get(id) ?? [])]) await this.#delete(key, mayGo);

@@ -23,6 +23,8 @@ export interface OwnFile {
   readonly checkedAt?: number | undefined;
   /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */
   readonly isBorrowed?: boolean | undefined;
+  /** The file came in the variables of a mutation. The app has no id for it, so it goes if its mutations fail. */
+  readonly isVariable?: boolean | undefined;
   /** Why the server refuses the upload. */
   readonly errors?: readonly GraphQLAnswerError[] | undefined;
 }

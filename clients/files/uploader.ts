@@ -257,6 +257,7 @@ export class Uploader {
       if (status === 204) await cache.drop(id, ({ own }) => isUnused() && (!own || own.discardedFor !== undefined));
     }
     await store.changeOwn(id, { discardedFor: undefined });
+    await cache.free(id);
   }
 
   async #create(id: string, own: OwnFile): Promise<void> {

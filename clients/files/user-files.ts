@@ -168,9 +168,14 @@ export class UserFiles {
     await this.settled();
   }
 
-  /** @throws {RequestError} */
-  async add(content: Blob | Uint8Array, options: AddOptions): Promise<{ readonly id: string }> {
+  /** @param hold is given for a file in a mutation's variables, and gets its id first @throws {RequestError} */
+  async add(
+    content: Blob | Uint8Array,
+    options: AddOptions,
+    hold?: (id: string) => void,
+  ): Promise<{ readonly id: string }> {
     const { id, fields } = await describe(content, options, this.#hasher);
+    hold?.(id);
     const { store } = this;
     const blank = { id, type: fields.contentType, size: fields.size, chunks: 0 };
     const write = async () => {
@@ -184,6 +189,8 @@ export class UserFiles {
         discardedFor: undefined,
         isAttached: false,
         isBorrowed: false,
+        // The app may have added the same file itself, and then counts on it.
+        isVariable: hold !== undefined && (former?.own?.isVariable ?? !isAdded(former)),
       });
       const begun = await store.change(id, (entry) => ({ ...blank, ...entry, usedAt: Date.now(), own: own(entry) }));
       let place = 0;

@@ -1,10 +1,14 @@
-/** A mutation with files in its variables goes straight to the server, as a GraphQL multipart request. */
+/**
+ * The device client turns the files in a mutation's variables into ids. The scalar `File`, and an app's own scalar, take
+ * no ids. So a mutation with such a variable goes straight to the server, as a GraphQL multipart request.
+ */
+import { print } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { failure, requestOf, resultFrom } from '../client/api/requests.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { isContainer, type Path, withValueAt } from './data.ts';
-import type { Source, Variables } from './page.ts';
+import type { Request, Source, Variables } from './page.ts';
 
 interface Upload {
   readonly path: Path;
@@ -18,7 +22,20 @@ function uploadsIn(value: unknown, path: Path = [], parents: readonly unknown[] 
   return Object.entries(value).flatMap(([key, member]) => uploadsIn(member, [...path, key], [...parents, value]));
 }
 
-/** The device client, or a way around it if the variables have files. */
+/** Whether the document declares one of the files as the scalar `File`. */
+function needsForm(document: Request['document'], uploads: readonly Upload[]): boolean {
+  const text = typeof document === 'string' ? document : print(document);
+  const names = Array.from(text.matchAll(/\$(\w+)\s*:[\s[]*File\b/g), ([, name]) => name);
+  return text.includes('uploadAttachment') && uploads.some(({ path }) => names.includes(String(path[0])));
+}
+
+/** Whether the server has refused the id in place of a file, before it ran anything. */
+const refusesIds = ({ errors = [], extensions }: Result, uploads: readonly Upload[]): boolean =>
+  extensions.source === 'server' &&
+  extensions.id === undefined &&
+  errors.some(({ message }) => uploads.some(({ path }) => message.startsWith(`Variable "$${path[0]}"`)));
+
+/** The device client, or a source that can go around it if the variables have files. */
 export function sourceFor(client: OperationClient, variables: Variables): Source {
   const uploads = uploadsIn(variables);
   if (uploads.length === 0) return client;
@@ -26,6 +43,8 @@ export function sourceFor(client: OperationClient, variables: Variables): Source
   return {
     watch: client.watch,
     async execute(document, _, options) {
+      const result = needsForm(document, uploads) ? undefined : await client.execute(document, variables, options);
+      if (result && !refusesIds(result, uploads)) return result;
       try {
         return await send(client, formOf(requestOf(document, others, options).body, uploads));
       } catch (error) {
@@ -62,7 +81,7 @@ async function send(client: OperationClient, body: FormData): Promise<Result> {
 }
 
 function unreached(): RequestError {
-  const problem = 'a mutation with a file needs the server, which has not answered: to queue it, use client.files.add';
+  const problem = 'a mutation with a file needs the server, which has not answered: to queue it, use uploadScalar';
   return new RequestError(temporaryErrors('NOT_SYNCED', problem));
 }
 

@@ -6,6 +6,7 @@ import { Retry } from '../connection/retry.ts';
 import type { SyncStatus } from '../connection/status.ts';
 import { type Store, WritableStore } from '../connection/store.ts';
 import type { FileInfo, Files, GetOptions } from '../files/file-types.ts';
+import { objectUrlOf } from '../files/object-urls.ts';
 
 export interface ShownFile extends Omit<FileInfo, 'state'> {
   /** For `src` or `href`; undefined until the bytes are there. It ends with the component. */
@@ -20,9 +21,6 @@ interface FilesClient {
 }
 
 const nothing: ShownFile = { url: undefined, state: undefined, progress: undefined, error: undefined };
-
-/** A page would run the scripts of other types, HTML and SVG among them, as its own. */
-const harmlessTypes = /^(?:image\/(?!svg)[^+]+|audio\/[^+]+|video\/[^+]+|text\/plain|application\/pdf)$/;
 
 const retryMilliseconds = 10_000;
 
@@ -68,10 +66,7 @@ function follow(
     if (outcome instanceof Error) {
       failure = outcome;
       retry.schedule();
-    } else {
-      const isHarmless = harmlessTypes.test(outcome.type);
-      url = URL.createObjectURL(isHarmless ? outcome : outcome.slice(0, outcome.size, 'application/octet-stream'));
-    }
+    } else url = objectUrlOf(outcome);
     show();
   };
   let wasConnected = status.get().isConnected;

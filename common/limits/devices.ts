@@ -102,6 +102,16 @@ export const deviceFileLimits = {
   uploadKeptMilliseconds: 3 * 24 * 3_600_000,
   /** The cache keeps an added file that no mutation names yet for so long after its last use. */
   draftMilliseconds: 24 * 3_600_000,
+  /** The files behind the URLs of `fileUrl` in one tab: some 80 photos. A browser may hold them in memory. */
+  urlBytes: 256 * mebibyte,
+  /** `fileUrl` downloads a picture up to this size, which fits any photo. A larger file gets the server's URL. */
+  urlDownloadBytes: 32 * mebibyte,
+  /** A query's first result waits so long for a download, so that a picture of the server's result does not blink. */
+  urlDownloadWaitMilliseconds: 1_000,
+  /** It waits at most so long in all, since the storage may hang. */
+  urlWaitMilliseconds: 5_000,
+  /** A live query with the server's URLs is renewed after this time. Such a URL is valid for at least ten minutes. */
+  urlRenewalMilliseconds: 9 * 60_000,
 } as const;
 
 export const storageLimits = {

@@ -14,7 +14,16 @@ export interface RequestBody {
   readonly extensions: { readonly trusted: string | true; readonly identify?: true };
 }
 
+/** A file in the variables of a mutation. */
+export interface FileVariable {
+  readonly file: Blob;
+  /** Puts the id of the file's attachment into the request's variables. */
+  setId(id: string): void;
+}
+
 export interface ClientRequest extends LocalRequest {
+  /** The request can be run or sent only once each of these has its id. */
+  readonly fileVariables: readonly FileVariable[];
   readonly kind: `${OperationTypeNode}`;
   readonly body: RequestBody;
   readonly isFresh: boolean;
@@ -53,14 +62,32 @@ const printed = memoized((document: DocumentNode) => print(document));
 
 const isNode = (document: unknown): document is DocumentNode => Array.isArray(Object(document).definitions);
 
-/** Copies the variables, as the app may change them later. @throws {RequestError} @throws {GraphQLError} */
-export function requestOf(given: unknown, values: unknown, options: LibraryOptions = {}): ClientRequest {
+/** Stands for a file until it has an id. The server refuses this text, whereas a null could drop the file silently. */
+const unstoredFile = 'a file that the device has not stored';
+
+/**
+ * Copies the variables, as the app may change them later.
+ * @param files whether a mutation may have files in its variables @throws {RequestError} @throws {GraphQLError}
+ */
+export function requestOf(
+  given: unknown,
+  values: unknown,
+  options: LibraryOptions = {},
+  files?: 'with files',
+): ClientRequest {
   const query = isNode(given) ? printed(given) : String(given);
   const document = documentOf(query);
   const operationName = options.operationName || undefined;
   const kind = getOperationAST(document, operationName)?.operation;
   if (kind === undefined) throw badInput('operationName: name one operation of the document');
-  const variables = jsonFieldsOf(Object(values), ['variables']);
+  const fileVariables: FileVariable[] = [];
+  const onFile = (file: Blob, [, ...keys]: readonly string[]) => {
+    const last = keys.pop() ?? '';
+    const holder = () => keys.reduce((outer, key) => Object(outer[key]), variables);
+    fileVariables.push({ file, setId: (id) => void Object.assign(holder(), { [last]: id }) });
+    return unstoredFile;
+  };
+  const variables = jsonFieldsOf(Object(values), ['variables'], files && kind === 'mutation' ? onFile : undefined);
   const { __meta__, documentId } = Object(given);
   const trusted = options.documentId ?? __meta__?.hash ?? documentId ?? true;
   return {
@@ -68,6 +95,7 @@ export function requestOf(given: unknown, values: unknown, options: LibraryOptio
     document,
     operationName,
     variables,
+    fileVariables,
     body: { query, operationName, variables, extensions: { trusted } },
     isFresh: options.fresh === true,
     headers: checkedHeaders(options.headers),

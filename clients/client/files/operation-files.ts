@@ -78,6 +78,15 @@ export class OperationFiles implements Uploads {
     this.#files.sweep(formerIds.filter((id) => !records.has(id)));
   }
 
+  /** Counts a file as named by a mutation that is not in the outbox yet. @returns a function that ends this */
+  hold(id: string): () => void {
+    this.#count(id, 1);
+    return () => {
+      this.#count(id, -1);
+      void this.#files.cache.free(id).catch(ignore);
+    };
+  }
+
   /** Whether the server may still lack the file. */
   lacks(id: string): boolean {
     return this.#unread.has(id) || isOnlyHere(this.#files.store.entries.get(id));
@@ -193,6 +202,7 @@ export class OperationFiles implements Uploads {
     const discardedFor = state === 'refused' && count === 0 ? suspectsOf(write) : [];
     if (discardedFor.length > 0) void store.changeOwn(id, { discardedFor }).catch(ignore);
     if (isTaken && this.#queue.isReady()) this.attached(id);
+    if (!isTaken && this.#queue.isReady()) void this.#files.cache.free(id).catch(ignore);
     this.#files.sweep([id]);
   }
 

@@ -7,7 +7,8 @@ import { anySignal, timeoutSignal } from '../../connection/signals.ts';
 import type { Status } from '../../connection/status.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { type FileSettings, UserFiles } from '../../files/user-files.ts';
-import type { DeviceStorage } from '../../storage/storage.ts';
+import { type DeviceStorage, StorageError } from '../../storage/storage.ts';
+import type { FileVariable } from '../api/requests.ts';
 import type { OnlineLink } from '../link/online-link.ts';
 import { isOnline, patienceMilliseconds } from '../link/server-operations.ts';
 import type { OperationQueue } from '../queue/operation-queue.ts';
@@ -15,6 +16,7 @@ import type { ConfirmedCopy } from '../rows/confirmed-copy.ts';
 import type { KeyedScope } from '../rows/scopes.ts';
 import type { ShownState } from '../rows/shown-state.ts';
 import { storageOf } from '../storage/user-storage.ts';
+import { FileUrls } from './file-urls.ts';
 import { OperationFiles } from './operation-files.ts';
 
 const probeMilliseconds = 3_000;
@@ -24,7 +26,7 @@ export interface FilesContext {
   readonly signal: AbortSignal;
   readonly status: Status;
   readonly queue: OperationQueue;
-  readonly shown: Pick<ShownState, 'basedOn' | 'attachments'>;
+  readonly shown: Pick<ShownState, 'basedOn' | 'attachments' | 'engine' | 'files'>;
   readonly store: { readonly copy: Pick<ConfirmedCopy, 'has' | 'rowsOf'> };
   /** The loaded scopes whose attachments the app wants offline. */
   readonly filesScopes: readonly KeyedScope[];
@@ -37,6 +39,7 @@ export interface FilesContext {
 export class SessionFiles {
   readonly userFiles: UserFiles;
   readonly operations: OperationFiles;
+  readonly #urls: FileUrls;
   readonly #context: FilesContext;
   #scopeKeys = '';
   /** False until the files of all rows are known. A clean-up before that would delete them as unused. */
@@ -60,6 +63,13 @@ export class SessionFiles {
       token: () => shown.basedOn || undefined,
     });
     this.operations = new OperationFiles(queue, this.userFiles);
+    this.#urls = new FileUrls({
+      files: this.userFiles,
+      signal: anySignal([context.signal]),
+      isConnected: () => connection.status.get().isConnected,
+      changed: (ids) => shown.engine?.showFiles(ids),
+      watched: () => shown.engine?.watchedReads() ?? [],
+    });
   }
 
   async open(): Promise<void> {
@@ -67,6 +77,9 @@ export class SessionFiles {
     this.rowsChanged(this.#context.shown.attachments);
     this.#isOpen = true;
     void this.#follow();
+    const { shown } = this.#context;
+    const blanks = shown.files.attach(this.#urls);
+    shown.engine?.showFiles(blanks);
   }
 
   rowsChanged(changes: readonly RowUpdate[]): void {
@@ -81,6 +94,34 @@ export class SessionFiles {
     this.#scopeKeys = keys;
     const wanted = isAll ? this.#allFilesIn(scopes) : this.#changedFilesIn(scopes, changes);
     this.userFiles.prefetcher.want(new Set(wanted), isAll);
+  }
+
+  /**
+   * Stores the files in a mutation's variables, and puts their ids there.
+   * @param held until this signal ends, the files stay although no operation in the outbox names them
+   * @param mustStay keeps the files after that, as if the app had added them
+   * @returns false if the storage does not take them @throws {RequestError}
+   */
+  async storeVariables(variables: readonly FileVariable[], held: AbortSignal, mustStay: boolean): Promise<boolean> {
+    const releases: (() => void)[] = [];
+    const hold = (id: string) => void releases.push(this.operations.hold(id));
+    const releaseAll = () => {
+      for (const release of releases) release();
+    };
+    try {
+      for (const { file, setId } of variables) {
+        const { id } = await this.userFiles.add(file, {}, mustStay ? undefined : hold);
+        releases.push(this.#urls.offer(id, file));
+        setId(id);
+      }
+      return true;
+    } catch (error) {
+      if (error instanceof StorageError) return false;
+      throw error;
+    } finally {
+      if (held.aborted) releaseAll();
+      else held.addEventListener('abort', releaseAll);
+    }
   }
 
   /** Returns those of these files that were added on this device, whether they are uploaded yet or not. */
@@ -152,6 +193,7 @@ export class SessionFiles {
     for (let last = ''; await this.#context.until(() => role() !== last); ) {
       if (this.#context.signal.aborted) return;
       last = role();
+      if (link.connection.status.get().isConnected) this.#urls.retry();
       if (queue.isReady()) await this.userFiles.resume();
     }
   }

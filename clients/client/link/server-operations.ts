@@ -9,6 +9,7 @@ import { resultFrom } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from './online-link.ts';
 import { overdueCode } from './overdue.ts';
+import { resolveFileUrls } from './server-file-urls.ts';
 
 /** How long an operation waits for the outbox or the sync, while the server answers. */
 export const patienceMilliseconds = 15_000;
@@ -94,6 +95,7 @@ export async function askServer(
     const options = { user, signal, token, member: 'data', waiting: raise, headers, checkToken };
     const answer = await connection.post('', body, { ...options, failed: afterSecondAttempt });
     link.device?.contacted(answer.token);
+    resolveFileUrls(answer.data, connection);
     return resultFrom('server', answer.data);
   } catch (error) {
     return error instanceof RequestError ? resultFrom('server', error.answer ?? { errors: error.errors }) : undefined;

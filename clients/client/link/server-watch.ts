@@ -4,11 +4,13 @@
  */
 import type { FormattedExecutionResult } from 'graphql';
 import { type Patch, patchBetween, patched } from '../../../common/json-patch.ts';
+import { deviceFileLimits } from '../../../common/limits/devices.ts';
 import { loadErrorOf, type RequestError } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
 import { type ClientRequest, resultFrom, tokenIn } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from './online-link.ts';
+import { resolveFileUrls } from './server-file-urls.ts';
 import { whileOnline } from './server-operations.ts';
 
 export interface ServerListener {
@@ -39,6 +41,12 @@ export class ServerWatch {
     firstMilliseconds: retryMilliseconds,
     signal: this.#stopped.signal,
   });
+  /** Subscribes again before the signed URLs in a query's result expire. The server sends no event for that. */
+  readonly #renewal = new Retry(() => this.#follow(), {
+    firstMilliseconds: deviceFileLimits.urlRenewalMilliseconds,
+    signal: this.#stopped.signal,
+  });
+  #following = new AbortController();
   /** The result to which the next patch applies. */
   #last: object | undefined;
   /** Whether the listener has had a result, or has heard that the server is offline. */
@@ -60,15 +68,21 @@ export class ServerWatch {
 
   stop(): void {
     this.#stopped.abort();
+    this.#following.abort();
+    this.#renewal.cancel();
     this.#link.watchTokens.delete(this);
   }
 
   #follow(): void {
     const { connection, user } = this.#link;
+    this.#following.abort();
+    this.#following = new AbortController();
+    const { signal } = this.#following;
+    if (this.#stopped.signal.aborted) return;
     this.#noteToken(undefined);
     const variables = () => this.#variablesAfterWrites();
     connection
-      .follow(this.#request.body.query, variables, () => undefined, this.#stopped.signal, {
+      .follow(this.#request.body.query, variables, () => undefined, signal, {
         user,
         members: () => this.#members(),
         results: (message) => this.#take(message),
@@ -81,7 +95,7 @@ export class ServerWatch {
           this.#reportOffline(refusal);
         },
       })
-      .catch((error: unknown) => this.#stopped.signal.aborted || this.#failed(loadErrorOf(error)));
+      .catch((error: unknown) => signal.aborted || this.#failed(loadErrorOf(error)));
   }
 
   async #variablesAfterWrites(): Promise<object> {
@@ -104,6 +118,8 @@ export class ServerWatch {
   }
 
   #take(message: FormattedExecutionResult<unknown, unknown>): void {
+    const hasUrls = resolveFileUrls(message, this.#link.connection);
+    if (hasUrls && this.#request.kind === 'query') this.#renewal.schedule();
     const { extensions: given, ...whole } = message;
     const { patch, ...extensions } = Object(given);
     this.#lastToken = tokenIn(message) ?? this.#lastToken;

@@ -2,7 +2,7 @@
 import type { Status } from '../../connection/status.ts';
 import type { Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
-import type { ClientRequest } from '../api/requests.ts';
+import type { ClientRequest, FileVariable } from '../api/requests.ts';
 import type { Log, OperationOptions, Result } from '../api/types.ts';
 import type { SessionFiles } from '../files/session-files.ts';
 import type { OnlineLink } from '../link/online-link.ts';
@@ -21,6 +21,8 @@ export interface MutationsOptions {
   readonly defaults: Pick<OperationOptions, 'listRefusals' | 'waitFor'>;
   /** Is called after a mutation that only the server has run, because that may have set or deleted a cookie. */
   serverRan(): void;
+  /** @returns the ids of the files; undefined if the server does not answer @throws {RequestError} */
+  uploadFromMemory(files: readonly FileVariable[]): Promise<readonly string[] | undefined>;
 }
 
 export interface MutationSession {
@@ -48,6 +50,7 @@ export interface MutationDevice {
   readonly later: {
     readonly hasUnsentFiles: boolean;
     readonly present: { readonly files: SessionFiles } | undefined;
+    get(): Promise<{ readonly files: SessionFiles }>;
     /** @returns undefined if the request names no file */
     filesFor(body: object): Promise<SessionFiles | undefined>;
   };

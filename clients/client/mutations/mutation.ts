@@ -70,6 +70,8 @@ export class Mutation {
   readonly #startTurn: ReturnType<typeof turnAt>;
   readonly #sendTurn: ReturnType<typeof turnAt>;
   readonly #withdrawn = new AbortController();
+  /** Keeps the files in the variables on the device, until the outbox names them or the caller has a result. */
+  readonly #fileHold = new AbortController();
   /** The effects leave these for later effects. No transition depends on them. */
   #trial: Trial | undefined;
   #draft: Draft | undefined;
@@ -183,10 +185,14 @@ export class Mutation {
     const { request, seed } = this.#call;
     const hasSchema = () => shown.engine !== undefined || session.hasTried;
     if (shown.engine === undefined) await whileOnline(this.#host.link, hasSchema);
+    if (request.fileVariables.length > 0 && !(await this.#storeFiles())) return { kind: 'notStored', isFull: false };
     const files = await (await later.filesFor(request.body))?.operations.recordsFor(request.body);
     const moment = queue.outbox.moment();
     const operation = { ...request, seed, files, writtenAt: moment.date };
-    const trial = shown.engine?.attempt(operation);
+    let trial = shown.engine?.attempt(operation);
+    // The caller gets the result only once, so it should have the pictures that the device has.
+    const pictures = trial && shown.files.waitFor(trial, false);
+    if (pictures) trial = await pictures.then(() => shown.engine?.attempt(operation));
     this.#trial = trial;
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
@@ -198,6 +204,17 @@ export class Mutation {
     this.#draft = { operation, trial, moment, seen: seenBy(this.#call, trial, session) };
     if (trial.result.errors === undefined) return { kind: 'tried', route: 'queue' };
     return trial.kind === 'answered' ? this.#failedOnDevice() : { kind: 'tried', route: 'queueIfOnline' };
+  }
+
+  async #storeFiles(): Promise<boolean> {
+    const { later, formerUser } = this.#device;
+    const { files } = await later.get();
+    // A mutation that fails without a token is kept for the user who was signed in, and needs its files then.
+    return await files.storeVariables(
+      this.#call.request.fileVariables,
+      this.#fileHold.signal,
+      formerUser !== undefined,
+    );
   }
 
   #failedOnDevice(): MutationEvent {
@@ -237,6 +254,7 @@ export class Mutation {
       return { kind: 'notStored', isFull: storageErrorOf(error).isFull };
     }
     this.#place.leave();
+    this.#fileHold.abort();
     return { kind: 'stored', wait: waitOf(call, draft, session) };
   }
 
@@ -270,10 +288,13 @@ export class Mutation {
     return event;
   }
 
-  /** An upload reads its file from the storage, so a mutation from memory cannot wait for one. */
+  /** Only the files in the variables are in memory. The upload of any other file would need the storage. */
   async #requireUploads(cause: unknown): Promise<void> {
+    const { fileVariables } = this.#call.request;
+    const uploaded = fileVariables.length === 0 ? [] : await this.#host.uploadFromMemory(fileVariables);
+    if (uploaded === undefined) throw unstorable(cause, 'go online, and make it again');
     const operations = this.#host.device?.later.present?.files.operations;
-    const ids = this.#ownFiles;
+    const ids = this.#ownFiles.filter((id) => !uploaded.includes(id));
     if (operations === undefined || ids.length === 0) return;
     if (ids.some((id) => operations.lacks(id))) throw unstorable(cause, 'make it again once its files are uploaded');
     // The replica that gets the mutation must have the uploads. If it does not, the server says so.
@@ -339,6 +360,7 @@ export class Mutation {
 
   #finish(result: Result): void {
     const { request, key } = this.#call;
+    this.#fileHold.abort();
     const wasStored = this.#write !== undefined && !this.#withdrawn.signal.aborted;
     this.#resolve(wasStored ? { ...result, extensions: { ...result.extensions, id: key } } : result);
     if (result.extensions.source === 'server')

@@ -5,6 +5,7 @@ import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import type { WriteChanges } from '../../outbox/write-store.ts';
 import { type ClientRequest, checkedFlag, checkedWaitFor, resultFrom } from '../api/requests.ts';
 import type { OperationOptions, Result } from '../api/types.ts';
+import { resolveFileUrls } from '../link/server-file-urls.ts';
 import { Cancellations } from '../queue/cancellations.ts';
 import { operationIn } from '../queue/operation-queue.ts';
 import { renewLiveAnswers } from '../seen/renewal.ts';
@@ -42,8 +43,10 @@ export class Mutations {
     const { queue } = session;
     this.#host.device = device;
     queue.listener = {
-      answered: (key, answer) =>
-        this.#running.get(key)?.send({ kind: 'answered', result: resultFrom('server', answer) }),
+      answered: (key, answer) => {
+        resolveFileUrls(answer, this.#host.link.connection);
+        this.#running.get(key)?.send({ kind: 'answered', result: resultFrom('server', answer) });
+      },
       committed: (key) => this.#running.get(key)?.send({ kind: 'committed' }),
     };
     new Cancellations(queue, session.signal).follow();

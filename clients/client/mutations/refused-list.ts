@@ -60,7 +60,7 @@ export class RefusedList {
     // The entry stays listed until its retry is stored or committed, so a double click could make it twice.
     let isRetrying = false;
     const retry = async (given: unknown, document: unknown) => {
-      const request = document === undefined ? requestOf(query, given, options) : requestOf(document, given);
+      const request = requestOf(document ?? query, given, document === undefined ? options : {}, 'with files');
       if (isRetrying || !this.#listedByKey.has(key))
         throw badInput('retry: this entry is retried or dismissed already');
       isRetrying = true;

@@ -142,6 +142,7 @@ function start({ storage, hasSession, isConnected }: MutationEvent & { kind: 'st
 function beforeStore(state: MutationState, event: MutationEvent): Next {
   if (event.kind === 'failed') return done(event.result);
   if (event.kind === 'storageHung') return sendFromMemory();
+  if (state.kind === 'preparing' && event.kind === 'notStored') return sendFromMemory();
   if (state.kind !== 'preparing') {
     if (event.kind !== 'finished') return step(state);
     return state.kind === 'probing' ? store(false) : sendDirect();

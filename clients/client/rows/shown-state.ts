@@ -1,6 +1,7 @@
 /** What a tab shows: the confirmed rows, with the operations that they do not include yet replayed on top (V4). */
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
-import type { Steps } from '../../../replica/environment/turns.ts';
+import { deviceFileLimits } from '../../../common/limits/devices.ts';
+import type { MaybePromise, Steps } from '../../../replica/environment/turns.ts';
 import { temporaryErrors } from '../../connection/request-error.ts';
 import type { Engine } from '../../device/engine.ts';
 import type { LocalAnswer, LocalRequest, QueuedOperation, RowUpdate, Uncovered } from '../../device/engine-types.ts';
@@ -16,6 +17,7 @@ import type { ConfirmedCopy } from './confirmed-copy.ts';
 import type { ProvisionalTimes } from './provisional-times.ts';
 import { RowAttachments } from './row-attachments.ts';
 import type { KeyedScope } from './scopes.ts';
+import { ShownFiles } from './shown-files.ts';
 
 export const neverSynced: Uncovered = {
   kind: 'uncovered',
@@ -89,6 +91,7 @@ export class ShownState {
    * that the user sees their own write (V87).
    */
   isShowingWrite = false;
+  readonly files = new ShownFiles();
   readonly #resolvers: AppResolvers;
   readonly #times: ProvisionalTimes;
   readonly #attachments = new RowAttachments();
@@ -211,6 +214,7 @@ export class ShownState {
 
   *#engineFor(copy: ConfirmedCopy, { manifest }: HashedManifest): Steps<Engine> {
     const engine = this.#resolvers.engineOf(manifest);
+    engine.useFileUrls(this.files.urlOf);
     engine.update({ scopes: copy.scopes });
     yield* fill(engine, copy.allRows());
     yield* fill(engine, this.#attachments.all());
@@ -231,16 +235,30 @@ export class ShownState {
     else for (const watch of [...this.#watches]) this.#start(watch);
   }
 
-  #run(steps: Steps<void>): void {
-    const work = inSlices(steps);
+  #track(work: MaybePromise<void>): void {
     if (!work) return;
     this.#starting.add(work);
     void work.finally(() => this.#starting.delete(work));
   }
 
-  #start(watch: LocalWatch): void {
+  /** A first answer that lacks pictures is dropped if these are about to load, and the watch then begins again. */
+  #start(watch: LocalWatch, until = performance.now() + deviceFileLimits.urlWaitMilliseconds): void {
     if (!this.#watches.has(watch)) return;
-    watch.stop = this.engine?.watch(watch.request, watch.listener, (steps) => this.#run(steps));
+    let state: 'first' | 'open' | 'dropped' = 'first';
+    const restart = () => {
+      watch.stop?.();
+      this.#start(watch, until);
+    };
+    const take = (answer: LocalAnswer) => {
+      if (state === 'first') {
+        // If the device lacks a part of the answer, the server is asked next, which must not wait for a download.
+        const pictures = this.files.waitFor(answer, answer.kind === 'answered', until);
+        state = pictures ? 'dropped' : 'open';
+        this.#track(pictures?.then(restart));
+      }
+      if (state === 'open') watch.listener(answer);
+    };
+    watch.stop = this.engine?.watch(watch.request, take, (steps) => this.#track(inSlices(steps)));
     // The listener may have ended its own watch.
     if (!this.#watches.has(watch)) watch.stop?.();
   }

@@ -31,6 +31,7 @@ import type { Session } from './session.ts';
 export { Sockets } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
 export { adoptReleased } from '../../tanstack-db/released-writes.ts';
+export { uploadFromMemory } from '../files/memory-uploads.ts';
 // React Native's bundler does not support `export * as`.
 export { diagnostics };
 

@@ -81,7 +81,11 @@ export class UserClient {
     this.#options = options;
     this.#link = link;
     this.queries = new Queries(shared);
-    this.mutations = new Mutations({ ...shared, serverRan });
+    this.mutations = new Mutations({
+      ...shared,
+      serverRan,
+      uploadFromMemory: async (files) => await (await parts.chunk.load()).uploadFromMemory(link, files),
+    });
     this.opening = options.after.then(() => whileDialing(link, this.#open()));
   }
 

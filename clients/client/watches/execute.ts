@@ -33,7 +33,12 @@ export async function executeQuery(sources: Sources, request: ClientRequest, pol
 async function answer(sources: Sources, request: ClientRequest, policy: Policy): Promise<Result> {
   const device = usableDevice(sources);
   const local = device && (await device.session.shown.query(request));
-  if (local?.kind === 'answered') return resultFrom('device', local.result);
+  if (local?.kind === 'answered') {
+    // No later result will replace a blank, so the server's URL is better for a picture that is slow to download.
+    const lacksPicture =
+      sources.link.connection.status.get().isConnected && device?.session.shown.files.hasBlank(local);
+    return (lacksPicture && (await fromServer(sources, request))) || resultFrom('device', local.result);
+  }
   device?.warnings.serverAsked(request);
   return (await fromServer(sources, request)) ?? (await offline(sources, request, policy));
 }

@@ -296,6 +296,7 @@ export class QueryExecution extends Execution {
   /** Undefined for a document that is removed, and for an item of a list that only wraps one, such as an edge. */
   #shown(value: unknown, selection: Selection | undefined, isItem = false): unknown {
     if (value instanceof Failure) return this.#shownFailure(value);
+    if (typeof value === 'string') return this.#reader.withOwnUrl(value);
     if (Array.isArray(value)) return this.#shownItems(value, selection);
     if (selection === undefined || selection.isLeaf || !isData(value)) return value;
     const identity = identityOf(value);
