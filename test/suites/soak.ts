@@ -9,6 +9,7 @@ const soaks = {
       'test/access/crowds/alone.test.ts',
       'test/access/merged-worlds.test.ts',
       'test/world/members.test.ts',
+      'test/world/through/through.test.ts',
       'test/access/sight-histories.test.ts',
     ],
   },
