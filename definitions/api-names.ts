@@ -101,6 +101,9 @@ export class ApiNames {
     const rename = (key: string, name: string) => this.#yielded.set(key, { collection, name });
     for (const [name] of typeNames(definition))
       if (name !== type && custom.has(name)) rename(name, this.takeType(name));
+    for (const [enumeration] of enumerationsIn(definition.fields))
+      for (const name of enumerationTypes(enumeration))
+        if (custom.has(name) && !this.#yielded.has(name)) rename(name, this.takeType(name));
     for (const [name, ...roots] of rootFields(definition))
       for (const root of roots)
         if (custom.has(nameKey(name, root))) rename(fieldKey(capitalised(root), name), this.#take(name, [root]));

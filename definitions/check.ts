@@ -25,6 +25,7 @@ import type {
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
 import { reservedSingulars, singularField } from './names.ts';
 import { incompleteIndexOf } from './non-null.ts';
+import { checkOwnSchema } from './own-schema.ts';
 import { connectReferences, refersOutside } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
@@ -78,6 +79,7 @@ type CheckedOptions = Pick<
   | 'api'
   | 'federation'
   | 'history'
+  | 'ownSchema'
   | 'extend'
   | 'pothos'
   | 'plugins'
@@ -92,6 +94,9 @@ const siteOptionNames = [
   'federation',
   'history',
   'otherCollections',
+  'typeDefs',
+  'resolvers',
+  'serverResolvers',
   'extend',
   'pothos',
   'plugins',
@@ -148,6 +153,7 @@ function checkOptions(
     api: checkApi(faults, options.api),
     federation: checkFederation(faults, options.federation),
     history: checkHistory(faults, options.history),
+    ownSchema: checkOwnSchema(options, faults),
     extend: isExtension(extend) ? extend : undefined,
     pothos: checkPothos(options.pothos, faults),
     plugins: checkPlugins(options.plugins, faults),
@@ -168,13 +174,17 @@ function checkDeviceClaims(faults: string[], given: unknown): readonly string[] 
 function checkApi(faults: string[], given: unknown = {}): ApiOptions {
   if (!isRecord(given)) faults.push('api must be an object, such as { generic: false, nonNull: true }');
   const options = isRecord(given) ? given : {};
-  const names = ['generic', 'nonNull', 'readDefaults'];
+  const names = ['generated', 'generic', 'nonNull', 'readDefaults', 'maskErrors'];
   faults.push(...unknownOptions(options, names, 'api'));
   for (const name of names) if (!isFlag(options[name])) faults.push(`api.${name} must be true or false`);
   const nonNull = options.nonNull === true;
   const readDefaults = isFlag(options.readDefaults) ? options.readDefaults : undefined;
   if (readDefaults && !nonNull) faults.push('api.readDefaults needs api.nonNull: set nonNull: true, or leave it out');
-  return { generic: options.generic !== false, nonNull, readDefaults };
+  const generated = options.generated !== false;
+  if (!generated && options.generic === true)
+    faults.push('api.generic needs api.generated, as the generic fields are generated too: remove one of them');
+  const generic = generated && options.generic !== false;
+  return { generated, generic, nonNull, readDefaults, maskErrors: options.maskErrors !== false };
 }
 
 function checkFederation(faults: string[], given: unknown): Definitions['federation'] {

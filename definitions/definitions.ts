@@ -5,6 +5,7 @@ import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
+import type { OwnSchema } from './own-schema.ts';
 import type { AccessRules, FieldRules, Grantee } from './rules.ts';
 import type { ScheduleDefinition } from './schedules.ts';
 import type { SinkDefinition } from './sinks.ts';
@@ -226,6 +227,10 @@ export type Extension = (builder: object, tools: object) => void;
 
 /** The shape of the schema that users see. */
 export interface ApiOptions {
+  /** Whether it has more than the fields of `typeDefs` and `extend`. */
+  readonly generated: boolean;
+  /** Whether a plain `Error` of a resolver reaches clients as `Unexpected error`. */
+  readonly maskErrors: boolean;
   /** Whether it has the generic fields and those of the admin. */
   readonly generic: boolean;
   /** Whether required fields are non-null in outputs. */
@@ -252,6 +257,8 @@ export interface Definitions {
   readonly history?: { readonly days: number; readonly bytes: number } | undefined;
   /** The claims of a cookie that its user's device gets, besides `sub`. */
   readonly deviceClaims?: readonly string[] | undefined;
+  /** Undefined without `typeDefs`. */
+  readonly ownSchema?: OwnSchema | undefined;
   readonly extend?: Extension | undefined;
   readonly pothos?: PothosOptions | undefined;
   /** Yoga and Envelop plugins, each at its position or left out there. Undefined if there are none. */

@@ -5,8 +5,11 @@
 
 import type { FieldDefinitions, IfRemoved } from './definitions.ts';
 import type { BeforeCommit, BuilderOptions, Extend, Migrate } from './extension.ts';
+import type { ResolverMap, TypeDefs } from './own-schema.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
+import type { ServerResolvers } from './server-resolvers.ts';
+import type { Resolvers } from './shared-resolvers.ts';
 import type { SinkSource } from './sink-language.ts';
 import { siteOptions } from './site-options.ts';
 
@@ -46,6 +49,7 @@ export type { Through } from './rule-language.ts';
 export { and, anyone, claim, not, or, path, role, signedIn, through } from './rule-language.ts';
 export type { CustomScalars } from './scalar-types.ts';
 export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-language.ts';
+export type { ServerContext, ServerResolvers } from './server-resolvers.ts';
 export type { Resolvers } from './shared-resolvers.ts';
 export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
 
@@ -129,6 +133,10 @@ export type CollectionSources = Readonly<Record<string, CollectionSource>>;
 export interface SiteOptions<Sources extends CollectionSources = CollectionSources> {
   /** The shape of the schema that users see. */
   readonly api?: {
+    /** False: it has only the fields of `typeDefs` and `extend`. Devices sync as before, and the admin keeps all. */
+    readonly generated?: boolean | undefined;
+    /** False: a plain `Error` that a resolver throws reaches the client with its message. */
+    readonly maskErrors?: boolean | undefined;
     /** False: it has no generic and no admin fields. The console, the commands and the adapters work all the same. */
     readonly generic?: boolean | undefined;
     /**
@@ -148,6 +156,12 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
   readonly federation?: boolean | { readonly builtIn?: boolean | undefined } | undefined;
   /** The rules of all collections without a definition. */
   readonly otherCollections?: { readonly access: Access<FieldDefinitions> };
+  /** Your own schema as SDL. A type with the name of a collection's type shows that collection's documents. */
+  readonly typeDefs?: TypeDefs | undefined;
+  /** Synchronous resolvers for the fields of `typeDefs`, which run at the server and on devices. */
+  readonly resolvers?: Resolvers<Sources> | ResolverMap | undefined;
+  /** Resolvers for the fields of `typeDefs` that only the server runs. They may be asynchronous. */
+  readonly serverResolvers?: ServerResolvers<Sources> | ResolverMap | undefined;
   /** Called at the start with the builder of the schema, which is that of Pothos: https://pothos-graphql.dev */
   readonly extend?: Extend<Sources>;
   /** The claims of a cookie that its user's browser gets, for shared resolvers. The others stay at the server. */

@@ -22,7 +22,7 @@ export const byKeyMark = '*';
 
 export type ManifestType =
   /** The name that the scalar has unless a definition takes it; empty for a custom one. */
-  | { readonly scalar: string }
+  | { readonly scalar: string /** Its values pass as they are. */; readonly isPlain?: true }
   /** A type whose members the device does not learn. Released clients take the app's interfaces for such types. */
   | { readonly opaque: true; readonly interfaceFields?: ByName<ManifestOutput> }
   /** `isForeign`: the resolvers of the server get values that JSON cannot hold. */
@@ -30,6 +30,12 @@ export type ManifestType =
   | { readonly members: readonly string[] }
   | { readonly inputs: ByName<ManifestInput>; readonly isOneOf?: true }
   | ManifestObject;
+
+/** How a device resolves a custom field. With neither member, it runs the page's resolver. */
+export interface Sharing {
+  readonly property?: string | undefined;
+  readonly relation?: Relation | undefined;
+}
 
 export interface ManifestObject {
   readonly fields: ByName<ManifestOutput>;
@@ -40,10 +46,23 @@ export interface ManifestObject {
   /** V81. The type of a collection does not implement `Node`, because of its own `id`. Released clients pass over it. */
   readonly lacksNode?: true;
   /** V77. The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
-  readonly shared?: ByName<{ readonly output: ManifestOutput; readonly property?: string | undefined }>;
+  readonly shared?: ByName<Sharing & { readonly output: ManifestOutput }>;
   /** Besides the one that `is` implies. */
   readonly interfaces?: readonly string[];
 }
+
+/** The references that a field of `typeDefs` follows. */
+export type Relation =
+  /** The parent's `field` holds the ids of documents of `collection`. */
+  | { readonly kind: 'reference'; readonly collection: string; readonly field: string }
+  /** The `field` of documents of `collection` holds the parent's id, which the filter `test` finds. */
+  | {
+      readonly kind: 'reverse';
+      readonly collection: string;
+      readonly field: string;
+      readonly test: 'eq' | 'contains';
+      readonly isList: boolean;
+    };
 
 /** A field's definition. The members that JSON cannot hold stand apart. */
 export interface ManifestField {
@@ -93,6 +112,8 @@ export interface Manifest {
   readonly isUnlimited: boolean;
   /** V31. Whether the site keeps a history, and `undo` takes an alias. */
   readonly canUndo?: true;
+  /** Whether a plain `Error` of a resolver keeps its message. */
+  readonly showsErrors?: true;
   /** The collections of which no rule lets the user read a document. Left out if there are none. */
   readonly unreadable?: readonly string[];
   /** With `roles`, all that outlast a token. Otherwise those that `onCreate` and `onWrite` take, and `knownClaims`. */

@@ -1,5 +1,7 @@
 /** D11. The schema that users see with `api: { generic: false }`: the app's fields, and the few that any app needs. */
+
 import { type GraphQLFieldConfig, type GraphQLNamedType, type GraphQLSchema, getNamedType } from 'graphql';
+import { DefinitionError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import { memoized } from '../common/memoized.ts';
 import { ApiNames } from '../definitions/api-names.ts';
@@ -9,6 +11,7 @@ import { enumerationsIn, enumerationTypes, type Root } from '../definitions/name
 import { definedFields } from '../definitions/values.ts';
 import { isCustomField } from './extension.ts';
 import { type Described, type Fields, mapValues, narrowedSchema } from './narrowed-schema.ts';
+import { asDeclared, withDeclaredRoots, withoutGenerated } from './own-schema.ts';
 
 /** The built-in root fields that users keep. */
 const forApps: ReadonlySet<string> = new Set([
@@ -29,6 +32,9 @@ reader gets as one. Pass the last \`token\` as \`after\` to resume.`;
 /** Ends the description of the whole schema, which the admin sees. `tideline check` looks for it. */
 export const narrowedNote = 'Users see a smaller schema, without the generic fields and those of the admin.';
 
+/** Comes before `narrowedNote` if users see no generated field at all. `tideline check` looks for it too. */
+export const ownFieldsNote = 'Users can select only the fields of `typeDefs` and `extend`.';
+
 const definitionsOf = new WeakMap<GraphQLSchema, Definitions>();
 
 /** Puts the app's root fields before the built-in ones, and notes what users see of the schema. */
@@ -43,14 +49,19 @@ export function prepareForApps(schema: GraphQLSchema, definitions: Definitions):
   }
   if (definitions.api.generic) return;
   definitionsOf.set(schema, definitions);
-  schema.description += `\n${narrowedNote}`;
+  schema.description += definitions.api.generated ? `\n${narrowedNote}` : `\n${ownFieldsNote} ${narrowedNote}`;
+  if (!definitions.api.generated && !Object.values(schema.getQueryType()?.getFields() ?? {}).some(isCustomField))
+    throw new DefinitionError('api.generated is false, so users would have no query: add one to typeDefs or extend');
 }
 
-/** The schema that users see. It is the given one, unless that hides its generic fields from them. */
+export const hidesGeneratedApi = (schema: GraphQLSchema): boolean => definitionsOf.get(schema)?.api.generated === false;
+
+/** The schema that users see. It is the given one, unless that hides fields from them or renames its root types. */
 export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
   const definitions = definitionsOf.get(schema);
-  if (definitions === undefined) return schema;
+  if (definitions === undefined) return withDeclaredRoots(schema);
   const names = namesOf(schema);
+  if (!definitions.api.generated) return withoutGenerated(schema, names);
   const roots = rootsOf(schema);
   const isDocument = ({ name }: GraphQLNamedType) => name === names.builtIn('Document');
   const kept = definitions.history ? forAppsWithHistory : forApps;
@@ -59,6 +70,7 @@ export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
   const [repeated, authored] = [repeatedTypes(definitions, names), authoredTexts(definitions)];
   const lookups = ['node', 'nodes'].map((name) => names.builtIn(name, 'query'));
   return narrowedSchema(schema, {
+    ...asDeclared(schema),
     description,
     isImplementation: (type) => !isDocument(type),
     fields(type, fields): Fields {

@@ -22,6 +22,7 @@ import type { ApiNames } from '../definitions/api-names.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { isComplete } from '../resolvers/complete.ts';
 import type { Context } from '../resolvers/context.ts';
+import type { Relation, Sharing } from '../resolvers/manifest.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import type { LiveResult } from '../resolvers/streams.ts';
@@ -29,10 +30,18 @@ import { Source } from '../resolvers/streams.ts';
 import { DocumentEvent } from '../resolvers/typed/document-events.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
+import { PublishedEvent } from '../resolvers/typed/published-events.ts';
 import { isRemovalAs } from '../resolvers/typed/removed-documents.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
+import { showingPlainErrors } from './plain-errors.ts';
 import { customContext } from './plugin-context.ts';
+
+declare module 'graphql' {
+  interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
+    relation?: Relation | undefined;
+  }
+}
 
 const customMark = 'isCustom';
 
@@ -86,28 +95,32 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
       return typed(value, field.type, name, (items) => context.memory.retainList(items, info));
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
-    return splitting instanceof Promise ? splitting.then(run) : run();
+    const shown = context.definitions.api.maskErrors ? run : () => showingPlainErrors(run);
+    return splitting instanceof Promise ? splitting.then(shown) : shown();
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {
-      const events = await inTime(
-        Promise.resolve(subscribe(source, withDoubles(args), customContext(context), info)),
-        name,
-      );
+      const open = () => subscribe(source, withDoubles(args), customContext(context), info);
+      const opened = context.definitions.api.maskErrors ? open() : showingPlainErrors(open);
+      const events = await inTime(Promise.resolve(opened), name);
       if (!(events instanceof Source))
         throw new Error(`${name} must subscribe with live(context, …) or events(context, …)`);
       return events;
     };
-  const isShared = hasSharedResolver(field) && !field.extensions.pothosResolveWrapped;
+  const isShared = runsOnDevices(field) && !field.extensions.pothosResolveWrapped;
   field.extensions = { ...(isShared && { shared: true }), ...field.extensions, ...readsOthers, [customMark]: true };
 }
 
 const hasSharedResolver = ({ extensions }: GraphQLField<unknown, Context>): boolean =>
   isSharedResolver(extensions.pothosOriginalResolve);
 
+/** A field of `typeDefs` without a resolver shows a property of its parent, which a device does too. */
+const runsOnDevices = (field: GraphQLField<unknown, Context>): boolean =>
+  hasSharedResolver(field) || field.extensions.showsProperty === true;
+
 export const hasSharedResolvers = memoized((schema: GraphQLSchema): boolean =>
   Object.values(schema.getTypeMap()).some(
-    (type) => isObjectType(type) && Object.values(type.getFields()).some(hasSharedResolver),
+    (type) => isObjectType(type) && Object.values(type.getFields()).some(runsOnDevices),
   ),
 );
 
@@ -115,10 +128,10 @@ export const hasSharedResolvers = memoized((schema: GraphQLSchema): boolean =>
  * V77. How a device resolves a custom field: by a property of the parent, or else by the shared resolver. Undefined if
  * the server has code for the field that a device lacks, such as the guard of a Pothos plugin.
  */
-export function sharingOf(field: GraphQLField<unknown, Context>): { readonly property?: string } | undefined {
+export function sharingOf(field: GraphQLField<unknown, Context>): Sharing | undefined {
   const { pothosResolveWrapped, pothosExposedField, pothosOriginalResolve } = field.extensions;
   if (!isCustomField(field) || pothosResolveWrapped) return undefined;
-  if (hasSharedResolver(field)) return {};
+  if (hasSharedResolver(field)) return { relation: field.extensions.relation };
   if (typeof pothosExposedField === 'string') return { property: pothosExposedField };
   return pothosOriginalResolve === undefined ? { property: field.name } : undefined;
 }
@@ -146,11 +159,12 @@ export const isPersonalField = (field: GraphQLField<unknown, unknown>): boolean 
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {
   if (isTypedDocument(source, context)) return resolverDocument(source);
   if (source instanceof DocumentEvent) return source.value;
+  if (source instanceof PublishedEvent) return source;
   return isEvent(source, info) ? resolverEvent(source, context) : source;
 }
 
 /** Objects of custom resolvers may have members of the same names. */
-const isTypedDocument = (value: unknown, { definitions }: Context): value is TypedDocument =>
+export const isTypedDocument = (value: unknown, { definitions }: Context): value is TypedDocument =>
   typeof value === 'object' &&
   value !== null &&
   'definition' in value &&

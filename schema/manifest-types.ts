@@ -39,12 +39,16 @@ import { isUploadScalar } from './upload-scalar.ts';
 
 type Field = GraphQLField<unknown, unknown>;
 
-/** @param omitted the collections that the device does not learn of */
+/**
+ * @param omitted the collections that the device does not learn of
+ * @param seesGenerated whether the user may select the generated root fields
+ */
 export function manifestTypes(
   schema: GraphQLSchema,
   names: ApiNames,
   api: Pick<Manifest, 'names' | 'collections' | 'mutations'>,
   omitted: readonly CollectionDefinition[],
+  seesGenerated: boolean,
 ): Manifest['types'] {
   const list = new TypeList(schema, names, omitted);
   const generated = api.collections.flatMap((collection) => {
@@ -56,8 +60,11 @@ export function manifestTypes(
     const usual = generated.flatMap(([name = '', ...roots]) => (roots.includes(root) ? [name] : []));
     const wanted = [...others, ...usual.map((name) => names.generated(name, capitalised(root)))];
     const all = Object.values(type?.getFields() ?? {});
+    const offered = all.filter(({ name }) => wanted.includes(name));
+    // Listing the generated fields also reaches their filters, which scopes need even where users lack the fields.
+    const fields = list.outputs(offered);
     return {
-      fields: list.outputs(all.filter(({ name }) => wanted.includes(name))),
+      fields: seesGenerated ? fields : list.outputs(offered.filter(isCustomField)),
       ...(root !== 'subscription' && list.shared(all)),
     };
   };
@@ -132,6 +139,7 @@ class TypeList {
     if (this.#isClosed(type)) return { opaque: true };
     // A device passes the ids of files on as they are. So does a released one, which knows no scalar of this name.
     if (isScalarType(type) && isUploadScalar(type)) return { scalar: 'Upload' };
+    if (type.extensions.isPlain) return { scalar: '', isPlain: true };
     if (isScalarType(type)) return { scalar: Object.keys(scalars).find((name) => builtIn(name) === type.name) ?? '' };
     if (isEnumType(type))
       return {

@@ -50,6 +50,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     isUnlimited: rights.isUnlimited,
     ...manifestClaims(options, claims, hasSharedResolvers(options.schema)),
     ...(options.definitions.history && { canUndo: true as const }),
+    ...(!options.definitions.api.maskErrors && { showsErrors: true as const }),
     ...(unreadable.length > 0 && { unreadable }),
   };
   return { manifest: { ...members, ...own }, hash: sha256Hex(hash + JSON.stringify(own)).slice(0, 32) };
@@ -70,6 +71,7 @@ function sharedPart(options: ManifestOptions): SharedPart {
     .filter((field) => asked.has(field.name) && isCustomField(field))
     .map(({ name }) => name);
   const key = JSON.stringify([
+    seesGenerated(options),
     mutations,
     seen.map(({ definition, hidden, masked, withheld }) => [definition.name, hidden, masked, withheld]),
   ]);
@@ -77,6 +79,9 @@ function sharedPart(options: ManifestOptions): SharedPart {
   partsOf(schema).set(key, part);
   return part;
 }
+
+const seesGenerated = ({ definitions, principal }: ManifestOptions): boolean =>
+  definitions.api.generated || principal.isAdmin;
 
 function hasRuleFor({ access = noRules }: CollectionDefinition, { subject, roles }: Principal): boolean {
   const holder = { isSignedIn: subject !== undefined, roles };
@@ -92,11 +97,8 @@ function conditionsOf(definition: CollectionDefinition): readonly (Condition | u
   );
 }
 
-function newPart(
-  { schema, definitions }: ManifestOptions,
-  seen: readonly SeenCollection[],
-  mutations: readonly string[],
-): SharedPart {
+function newPart(options: ManifestOptions, seen: readonly SeenCollection[], mutations: readonly string[]): SharedPart {
+  const { schema, definitions } = options;
   const { names } = schema.extensions;
   invariant(names instanceof ApiNames, 'a schema has its names');
   const known = new Set(seen.map(({ definition }) => definition.name));
@@ -116,7 +118,10 @@ function newPart(
     renamed: names.renamedOf(known),
   };
   const omitted = definitions.collections.filter(({ name }) => !known.has(name));
-  const members: SharedPart['members'] = { ...api, types: manifestTypes(schema, names, api, omitted) };
+  const members: SharedPart['members'] = {
+    ...api,
+    types: manifestTypes(schema, names, api, omitted, seesGenerated(options)),
+  };
   // The round trip drops undefined members.
   const text = JSON.stringify(members);
   const parsed: SharedPart['members'] = JSON.parse(text);

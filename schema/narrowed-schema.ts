@@ -34,13 +34,19 @@ export type Described = Pick<GraphQLEnumValueConfig, 'description'> & {
 };
 
 export interface Narrowing {
-  readonly description: string;
+  readonly description: string | undefined;
   /** The fields that the copy of an object type has. */
   fields(type: GraphQLObjectType, fields: Fields): Fields;
   /** The copy of a field of any type, or of a value of an enum. */
   member<Member extends Described>(type: GraphQLNamedType, member: Member, name: string): Member;
   /** Whether a type stays although only an interface leads to it. */
   isImplementation(type: GraphQLNamedType): boolean;
+  /** Whether a type stays although nothing leads to it. */
+  isKept?(type: GraphQLNamedType): boolean;
+  /** The name of an object type's copy. */
+  nameOf?(type: GraphQLObjectType): string;
+  /** The interfaces that the copy of an object type implements. */
+  interfaces?(type: GraphQLObjectType, all: readonly GraphQLInterfaceType[]): readonly GraphQLInterfaceType[];
 }
 
 export const mapValues = <Member, Other>(
@@ -68,18 +74,19 @@ export function narrowedSchema(schema: GraphQLSchema, narrowing: Narrowing): Gra
       mapValues(all, (member, name) => narrowing.member(type, member, name));
     const outputs = (fields: Fields) =>
       mapValues(members(fields), (field) => ({ ...retyped(field), args: mapValues(field.args ?? {}, retyped) }));
-    const interfaces = () => ('getInterfaces' in type ? type.getInterfaces().map(inCopy) : []);
     if (isIntrospectionType(type)) return type;
     if (isObjectType(type)) {
       const config = type.toConfig();
       return new GraphQLObjectType({
         ...config,
-        interfaces,
+        name: narrowing.nameOf?.(type) ?? type.name,
+        interfaces: () => (narrowing.interfaces?.(type, config.interfaces) ?? config.interfaces).map(inCopy),
         fields: () => outputs(narrowing.fields(type, config.fields)),
       });
     }
     if (isInterfaceType(type)) {
       const config = type.toConfig();
+      const interfaces = () => config.interfaces.map(inCopy);
       return new GraphQLInterfaceType({ ...config, interfaces, fields: () => outputs(config.fields) });
     }
     if (isInputObjectType(type)) {
@@ -101,9 +108,12 @@ export function narrowedSchema(schema: GraphQLSchema, narrowing: Narrowing): Gra
     });
   };
   const config = schema.toConfig();
-  const [query, mutation, subscription] = [config.query, config.mutation, config.subscription].map(
-    (root) => root && inCopy(root),
+  // GraphQL allows no type without fields.
+  const hasFields = (type: GraphQLNamedType) => !isObjectType(type) || Object.keys(type.getFields()).length > 0;
+  const [query, mutation, subscription] = [config.query, config.mutation, config.subscription].map((root) =>
+    root && hasFields(inCopy(root)) ? inCopy(root) : undefined,
   );
+  const kept = config.types.filter((type) => narrowing.isKept?.(type)).map(inCopy);
   const copied: GraphQLSchemaConfig = {
     ...config,
     description: narrowing.description,
@@ -114,7 +124,7 @@ export function narrowedSchema(schema: GraphQLSchema, narrowing: Narrowing): Gra
     assumeValid: false,
   };
   // A schema also has each type that those in its list lead to, but not those that implement an interface.
-  let types: readonly GraphQLNamedType[] = [query, mutation, subscription].filter((root) => root != null);
+  let types: readonly GraphQLNamedType[] = [query, mutation, subscription, ...kept].filter((type) => type != null);
   for (;;) {
     const copy = new GraphQLSchema({ ...copied, types });
     const missing = config.types

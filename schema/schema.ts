@@ -2,8 +2,9 @@
 import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
 import { handled } from '../common/handled.ts';
+import { invariant } from '../common/invariant.ts';
 import { ApiNames } from '../definitions/api-names.ts';
-import type { Definitions, Extension } from '../definitions/definitions.ts';
+import type { Definitions } from '../definitions/definitions.ts';
 import { describeFailure } from '../definitions/error-place.ts';
 import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
@@ -18,6 +19,7 @@ import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
 import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
+import type { DeclaredTypes } from './own-schema.ts';
 import { paceLists } from './paced-lists.ts';
 import { addPendingFields } from './pending-fields.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
@@ -55,12 +57,20 @@ const description = `Begin with \`collections\`: it lists the collections that h
 \`countries\` has \`countries\`, \`country\`, \`upsertCountry\`, \`updateCountry\` and \`removeCountry\`. Subscriptions with the same
 names send changes as they happen. \`replica\` shows the state of this server and of the other replicas of its site.`;
 
-const withoutServer: IssueToken = () => Promise.reject(new Error('issueToken needs a running server'));
+export const withoutServer: IssueToken = () => Promise.reject(new Error('issueToken needs a running server'));
 
-/** @throws {DefinitionError} a custom resolver does not fit the schema */
-export function buildSchema(definitions: Definitions, issueToken = withoutServer): GraphQLSchema {
-  const { extend } = definitions;
-  const schema = extend === undefined ? withoutExtension(definitions) : extendedBy(extend, definitions, issueToken);
+/**
+ * @param declared the definitions' `typeDefs`, which `loadSchema` reads
+ * @throws {DefinitionError} a custom resolver does not fit the schema
+ */
+export function buildSchema(
+  definitions: Definitions,
+  issueToken = withoutServer,
+  declared?: DeclaredTypes,
+): GraphQLSchema {
+  invariant(declared !== undefined || definitions.ownSchema === undefined, 'loadSchema builds a schema with typeDefs');
+  const isExtended = declared !== undefined || definitions.extend !== undefined;
+  const schema = isExtended ? withExtension(definitions, issueToken, declared) : withoutExtension(definitions);
   schema.description = description;
   nameMutations(schema, definitions);
   addClientMutationIds(schema);
@@ -78,7 +88,7 @@ function withoutExtension(definitions: Definitions): GraphQLSchema {
   return withoutPrivateCollections(generatedSchema(definitions, names), definitions.collections, names);
 }
 
-function extendedBy(extend: Extension, definitions: Definitions, issueToken: IssueToken): GraphQLSchema {
+function withExtension(definitions: Definitions, issueToken: IssueToken, declared?: DeclaredTypes): GraphQLSchema {
   if (definitions.pothos) checkRegistered(definitions.pothos);
   try {
     const builder = createBuilder(definitions.pothos);
@@ -89,15 +99,19 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
       issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
     };
     const documentTypes = definitions.collections.map(({ type }) => type);
-    const own = runExtension(builder, documentTypes, (view) => extend(view, tools));
+    const own = runExtension(builder, documentTypes, (view) => {
+      declared?.addTo(view);
+      definitions.extend?.(view, tools);
+    });
     const names = new ApiNames(definitions.collections, own.keys);
     addGenerated(builder, definitions, names);
     own.addHeldFields();
     const schema = allowOwnIds(schemaOf(builder, names), definitions.collections, names);
     prepareCustomFields(schema, generatedSchema(definitions, names), names);
-    return withoutPrivateCollections(schema, definitions.collections, names);
+    return withoutPrivateCollections(declared?.complete(schema) ?? schema, definitions.collections, names);
   } catch (cause) {
-    throw new DefinitionError(`extend: ${describeFailure(cause)}`, { cause });
+    const option = definitions.extend ? 'extend' : 'typeDefs';
+    throw new DefinitionError(`${option}: ${describeFailure(cause)}`, { cause });
   }
 }
 

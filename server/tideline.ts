@@ -16,7 +16,8 @@ import { type Closers, openParts } from '../replica/store/closers.ts';
 import { recentDocumentBytesIn } from '../replica/store/machine.ts';
 import type { Store, StoreOptions } from '../replica/store/store.ts';
 import { indexesOfShadows } from '../resolvers/constraints/shadows.ts';
-import { buildSchema } from '../schema/schema.ts';
+import { loadSchema } from '../schema/load-schema.ts';
+import { withDeclaredRoots } from '../schema/own-schema.ts';
 import { contentPath } from '../uploads/records/attachments.ts';
 import { createApi } from './api.ts';
 import { attach, type Host, isAttachable } from './attached.ts';
@@ -80,13 +81,14 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
     logger.warn({}, `Bun ${bun} is not supported, and devices may never sync: start the server with Node`);
   const definitions = withOwnJobs(given, configuration.hub !== undefined, logger);
   const endpoints = readEndpoints(definitions, system.environment ?? {});
-  const schema = buildSchema(definitions, tokenIssuer(configuration.identity, timers.now));
+  const warn = (warning: string) => logger.warn({}, warning);
+  const schema = await loadSchema(definitions, warn, tokenIssuer(configuration.identity, timers.now));
   // Before anything copies the schema, as plugins may wrap its resolvers.
   const plug =
     definitions.plugins &&
     (await import('./plugins/transports.ts')).openPlugins(definitions.plugins, schema, logger, closers);
-  for (const warning of ruleWarnings(definitions)) logger.warn({}, warning);
-  const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, schema);
+  for (const warning of ruleWarnings(definitions)) warn(warning);
+  const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, withDeclaredRoots(schema));
   const documents = new PersistedDocuments({
     trusted,
     trustedOnly: configuration.trustedDocumentsOnly,

@@ -8,7 +8,7 @@ import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type Intr
 import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
-import { buildSchema } from '../../schema/schema.ts';
+import { loadSchema } from '../../schema/load-schema.ts';
 import { accessChanges } from '../check/access-changes.ts';
 import { genericChanges, withLeftOutDocuments } from '../check/api-changes.ts';
 import { argumentChanges } from '../check/argument-changes.ts';
@@ -41,7 +41,8 @@ export const command = new Command('check')
       const definitions = await serverDefinitions();
       for (const warning of ruleWarnings(definitions)) warn(warning);
       const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
-      const [before, after] = [await deployedSchema(server, url), buildSchema(definitions)];
+      const before = await deployedSchema(server, url);
+      const after = await loadSchema(definitions, warn);
       const shown = [
         ...definitionChanges(before, after, closed),
         ...argumentChanges(before, after),

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { printSchema } from 'graphql';
 import { appSchema } from '../../schema/app-schema.ts';
-import { buildSchema } from '../../schema/schema.ts';
+import { loadSchema } from '../../schema/load-schema.ts';
 import { subgraphSdl } from '../../schema/subgraph-sdl.ts';
 import { serverDefinitions } from '../site/settings.ts';
 
@@ -10,7 +10,7 @@ export const command = new Command('print-schema')
   .description('Prints the GraphQL schema of your definitions as SDL. Needs no server.')
   .action(async () => {
     const definitions = await serverDefinitions();
-    const schema = buildSchema(definitions);
+    const schema = await loadSchema(definitions, (warning) => console.error(`Warning: ${warning}.`));
     const sdl = definitions.federation ? subgraphSdl(schema, definitions) : printSchema(appSchema(schema));
     process.stdout.write(`${sdl}\n`);
   });

@@ -1,6 +1,7 @@
 /** V78. Calls the app's own code, which may throw anything, and may catch what the engine throws through its tools. */
 import { hiddenMessage, TidelineError } from '../../common/errors.ts';
 import { canDivide } from '../../replica/query/text/words.ts';
+import { isPlainError } from '../../resolvers/typed/plain-errors.ts';
 import type { ResolverQuery } from '../../resolvers/typed/resolver-writer.ts';
 import { type readTools, settledValue } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
@@ -88,7 +89,10 @@ export class AppCall {
     } catch (error) {
       if (this.#interruption) throw this.#interruption;
       if (error instanceof TidelineError) throw error;
-      throw isGraphQLError(error) ? new AppError(error) : new ResolverFailedError(field, error);
+      if (isGraphQLError(error)) throw new AppError(error);
+      throw this.#api.manifest.showsErrors && isPlainError(error)
+        ? new AppError(error)
+        : new ResolverFailedError(field, error);
     } finally {
       AppCall.#running = outer;
     }

@@ -14,6 +14,7 @@ import type { ManifestObject } from '../../resolvers/manifest.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { SharedContext } from '../../resolvers/shared-context.ts';
 import { withCounts } from '../../resolvers/typed/counts.ts';
+import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
@@ -72,8 +73,11 @@ function resolverOf(
 ): Resolver | undefined {
   if (!Object.hasOwn(shared, field.name)) return undefined;
   const name = `${type}.${field.name}`;
-  const property = shared[field.name]?.property;
-  const own = [type, ...type.getInterfaces()].map((owner) => pageResolver(api, owner.name, field.name)).find(Boolean);
+  const { property, relation } = shared[field.name] ?? {};
+  const ofPage = [type, ...type.getInterfaces()]
+    .map((owner) => pageResolver(api, owner.name, field.name))
+    .find(Boolean);
+  const own: SharedResolver | undefined = relation ? relationResolver(relation) : ofPage;
   if (property === undefined && own === undefined) return undefined;
   const foreign = foreignTypeIn(field);
   const isRequired = isNonNullType(field.type);

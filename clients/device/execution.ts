@@ -117,8 +117,10 @@ export class Execution {
       }
       case 'list':
         return this.#list(shape.item, value);
-      case 'abstract':
-        return this.#complete(shape.types.get(typedOf(value)?.definition.type ?? Object(value).__typename), value);
+      case 'abstract': {
+        const name = shape.nameOf(value) ?? typedOf(value)?.definition.type ?? Object(value).__typename;
+        return this.#complete(shape.types.get(name), value);
+      }
       case 'object':
         invariant(typeof value === 'object', 'a value fits its type');
         return this.object(shape.fields, value);

@@ -28,6 +28,7 @@ import type { LocalRequest, Variables } from './engine-types.ts';
 import { entryOf } from './keyed.ts';
 import { NotSyncedError, needsServer, plainError } from './results.ts';
 import { nodesIn } from './syntax-nodes.ts';
+import { typeNameByPage } from './type-names.ts';
 
 export interface SelectedField {
   /** Whether the server's schema may forbid null. For a field that is left to the server, `type` does not tell. */
@@ -48,7 +49,7 @@ export interface PlannedField extends SelectedField {
 export type Shape = { readonly isRequired: boolean } & (
   | { readonly kind: 'leaf'; readonly type: GraphQLLeafType }
   | { readonly kind: 'list'; readonly item: Shape }
-  | { readonly kind: 'abstract'; readonly types: ReadonlyMap<unknown, Shape> }
+  | { readonly kind: 'abstract'; readonly types: ReadonlyMap<unknown, Shape>; nameOf(value: unknown): unknown }
   | { readonly kind: 'object' | 'document'; readonly name: string; readonly fields: readonly PlannedField[] }
 );
 
@@ -162,8 +163,14 @@ export class Plan {
     if (type.extensions.isOpaque) throw needsServer(`the type ${type}`);
     if (isLeafType(type)) return { kind: 'leaf', isRequired, type };
     if (isAbstractType(type)) {
-      const types = this.#schema.getPossibleTypes(type).map((one) => [one.name, this.#shapeOf(one, nodes)] as const);
-      return { kind: 'abstract', isRequired, types: new Map(types) };
+      const possible = this.#schema.getPossibleTypes(type);
+      const types = possible.map((one) => [one.name, this.#shapeOf(one, nodes)] as const);
+      return {
+        kind: 'abstract',
+        isRequired,
+        types: new Map(types),
+        nameOf: (value) => typeNameByPage(type, possible, value),
+      };
     }
     const fields = this.#selected(
       type,

@@ -88,12 +88,14 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
   }
 
   function namedType(name: string, type: ManifestType): GraphQLNamedType {
+    const extensions = { ofPage: resolvers?.[name] };
     if ('opaque' in type) {
       const { interfaceFields } = type;
       if (interfaceFields)
-        return new GraphQLInterfaceType({ name, fields: () => mapMembers(interfaceFields, outputOf) });
+        return new GraphQLInterfaceType({ name, extensions, fields: () => mapMembers(interfaceFields, outputOf) });
       return new GraphQLScalarType({ name, extensions: { isOpaque: true, isForeign: true } });
     }
+    if ('isPlain' in type) return new GraphQLScalarType({ name });
     if ('scalar' in type) return scalarType(name, type.scalar);
     if ('values' in type)
       return new GraphQLEnumType({
@@ -101,7 +103,7 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
         values: mapMembers(type.values, (value) => ({ value })),
         extensions: { isForeign: type.isForeign },
       });
-    if ('members' in type) return new GraphQLUnionType({ name, types: () => type.members.map(objectType) });
+    if ('members' in type) return new GraphQLUnionType({ name, extensions, types: () => type.members.map(objectType) });
     if ('inputs' in type)
       return new GraphQLInputObjectType({
         name,
@@ -119,7 +121,8 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     const isNode = type.is === 'node' ? !type.lacksNode : type.is === 'attachment';
     const implied = isNode ? [manifest.names.Node] : [];
     const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));
-    return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is, nonNull: type.nonNull } });
+    const extensions = { is: type.is, nonNull: type.nonNull, ofPage: resolvers?.[name] };
+    return new GraphQLObjectType({ name, fields, interfaces, extensions });
   }
 
   for (const [name, type] of Object.entries(manifest.types)) types.set(name, namedType(name, type));

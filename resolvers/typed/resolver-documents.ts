@@ -18,6 +18,11 @@ export class ResolverDocument {
     return this.#typed.document.id;
   }
 
+  /** Resolvers that were written for another database call the key `id`. */
+  get id(): string {
+    return this._id;
+  }
+
   /** The document as the other resolvers know it. */
   static typed(own: ResolverDocument): TypedDocument {
     return own.#typed;

@@ -1,6 +1,7 @@
 /** The helper `shared`, which runs a shared resolver at the server. */
 import type { GraphQLFieldResolver } from 'graphql';
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
+import { handled } from '../../common/handled.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
@@ -24,7 +25,9 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     const isMutation = parentType === schema.getMutationType();
     const parent = isMutation || parentType === schema.getQueryType() ? undefined : source;
     const run = (tools: object) => settledValue(resolver(parent, args, tools), `${parentType.name}.${fieldName}`);
-    return isMutation ? inTransaction(context, run) : run(reportingTools(context));
+    if (!isMutation) return run(reportingTools(context));
+    if (context.device) effectCheckOf(context.device)?.noteShared(context.device.responseKey);
+    return inTransaction(context, run);
   };
   sharedResolvers.add(resolve);
   return resolve;
@@ -36,6 +39,17 @@ function reportingTools(context: Context): object {
   return countReport ? withCounts(tools, (call) => countReport.count(call)) : tools;
 }
 
+/** The `transaction` of `serverResolvers`. Its work gets the tools of a shared mutation, and may return any value. */
+export function transactionOfAnyResult(context: Context, work: (tools: object) => unknown): unknown {
+  if (context.transaction === undefined) throw new TypeError('transaction works in mutations only: read with reader()');
+  return inTransaction(context, (tools) => {
+    const value = work(tools);
+    if (!(value instanceof Promise)) return value;
+    void handled(value);
+    throw new TypeError('the work of a transaction returned a promise: make it synchronous, and await before it');
+  });
+}
+
 /** What each run has returned, by the result of its request. An execution after the commit finds the value here. */
 const valuesByResult = new WeakMap<object, unknown>();
 
@@ -43,7 +57,6 @@ const valuesByResult = new WeakMap<object, unknown>();
 function inTransaction(context: Context, run: (tools: object) => unknown): unknown {
   const { transaction, device, resultSeal } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');
-  if (device) effectCheckOf(device)?.noteShared(device.responseKey);
   let latestText = '';
   let runs = 0;
   const write = (writer: GuardedWriter, newId: NewId) => {

@@ -20,6 +20,7 @@ import { json } from '../http/accept.ts';
 import { isFromDevice } from '../operation/device.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
+import { controlWithField } from '../operation/whole-schema.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import type { PluginServices } from './operations.ts';
 import { interceptors } from './sockets.ts';
@@ -33,9 +34,6 @@ export interface Attempt {
   /** Undefined if a hook of HTTP has answered before the operation began. */
   readonly answer: Answer | undefined;
 }
-
-/** The fence selects no field, so it would pass a plugin that wraps the resolvers of all mutations. */
-const controlWithField = 'mutation TidelineControl { upsertMany(collection: "control", documents: []) { __typename } }';
 
 /** The headers that describe the refused write, and not its sender. */
 const ofWrite = /^(?:content-|idempotency-|causality-)/;

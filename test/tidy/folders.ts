@@ -147,6 +147,8 @@ export const folders: readonly Folder[] = [
   { path: 'schema/types/' },
   { path: 'schema/collections/' },
   { path: 'schema/' },
+  { path: 'schema/type-defs/', seenBy: ['schema/load-schema.ts'] },
+  { path: 'schema/load-schema.ts' },
   { path: 'server/operation/plans/', packages: ['graphql'], seenBy: ['server/operation/'] },
   { path: 'server/operation/' },
   { path: 'server/traffic/' },

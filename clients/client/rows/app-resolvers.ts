@@ -16,13 +16,28 @@ function entriesOf(value: unknown, name: string): [string, unknown][] {
   throw badInput(`${name}: pass an object, as in { Query: { me: (parent, args, tools) => … } }`);
 }
 
+/** A resolver map may give an enum the values that stand for its names. The server tells them to the device. */
+const isEnum = (type: string, entries: readonly [string, unknown][]): boolean =>
+  !['Query', 'Mutation'].includes(type) && entries.every(([, value]) => ['string', 'number'].includes(typeof value));
+
+type ResolvedField = readonly [type: string, field: string];
+
+/** @throws {RequestError} if a field's resolver is no function */
+function fieldsOf(type: string, given: unknown): readonly ResolvedField[] {
+  const entries = entriesOf(given, `resolvers.${type}`);
+  if (isScalar(given) || type === 'Subscription' || isEnum(type, entries)) return [];
+  for (const [field, resolver] of entries)
+    if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
+  return entries.filter(([field]) => !field.startsWith('__')).map(([field]) => [type, field]);
+}
+
 export class AppResolvers {
   /** The names of the custom mutations that the device queues. */
   readonly mutations: readonly string[];
   readonly #resolvers: PageResolvers | undefined;
   readonly #optimistic: OptimisticFunctions;
   readonly #extension: () => EngineExtension | undefined;
-  readonly #fields: (readonly [type: string, field: string])[] = [];
+  readonly #fields: readonly ResolvedField[];
   readonly #warnings = new Set<string>();
 
   /**
@@ -34,13 +49,7 @@ export class AppResolvers {
     extension: () => EngineExtension | undefined,
   ) {
     this.#extension = extension;
-    for (const [type, fields = {}] of entriesOf(resolvers ?? {}, 'resolvers')) {
-      const entries = entriesOf(fields, `resolvers.${type}`);
-      for (const [field, resolver] of isScalar(fields) || type === 'Subscription' ? [] : entries) {
-        if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
-        this.#fields.push([type, field]);
-      }
-    }
+    this.#fields = entriesOf(resolvers ?? {}, 'resolvers').flatMap(([type, fields = {}]) => fieldsOf(type, fields));
     this.#resolvers = resolvers ?? (autoSync ? {} : undefined);
     this.#optimistic = optimistic ?? {};
     this.mutations = Object.keys({ ...optimistic, ...resolvers?.Mutation });
@@ -65,7 +74,7 @@ export class AppResolvers {
       const described = types[type];
       if (!described || !('fields' in described) || described.shared?.[field]) continue;
       if (type === 'Mutation' && mutations.includes(field)) continue;
-      const remedy = 'use shared(…) in extend, and let the user read its type';
+      const remedy = 'pass it to the definitions, or use shared(…) in extend, and let the user read its type';
       this.#warn(`resolvers.${type}.${field}: the server does not share this field with this user: ${remedy}`);
     }
   }

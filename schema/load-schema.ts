@@ -1,0 +1,20 @@
+/** Builds the schema of any definitions. The code for `typeDefs` is loaded only if they have some. */
+import type { GraphQLSchema } from 'graphql';
+import type { Definitions } from '../definitions/definitions.ts';
+import type { IssueToken } from '../definitions/extension.ts';
+import { buildSchema, withoutServer } from './schema.ts';
+
+/** @throws {DefinitionError} a custom resolver does not fit the schema */
+export async function loadSchema(
+  definitions: Definitions,
+  warn: (message: string) => void,
+  issueToken: IssueToken = withoutServer,
+): Promise<GraphQLSchema> {
+  const { ownSchema } = definitions;
+  if (ownSchema === undefined) return buildSchema(definitions, issueToken);
+  const { readTypeDefs } = await import('./type-defs/type-defs.ts');
+  const declared = readTypeDefs(ownSchema, definitions, issueToken);
+  const schema = buildSchema(definitions, issueToken, declared);
+  for (const warning of declared.warnings) warn(warning);
+  return schema;
+}

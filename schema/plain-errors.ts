@@ -1,0 +1,27 @@
+/** For `api: { maskErrors: false }`: turns the plain errors of a custom resolver into errors that clients may see. */
+import { GraphQLError } from 'graphql';
+import { isPlainError } from '../resolvers/typed/plain-errors.ts';
+
+/** Keeps the error's `code` and `extensions`, as a device does. */
+function shown(error: unknown): unknown {
+  const isShownAlready = Reflect.get(Object(error), Symbol.toStringTag) === 'GraphQLError';
+  if (isShownAlready || !isPlainError(error)) return error;
+  const { code, extensions } = Object(error);
+  return new GraphQLError(error.message, { extensions: { ...(typeof code === 'string' && { code }), ...extensions } });
+}
+
+function rethrow(error: unknown): never {
+  throw shown(error);
+}
+
+/** As in graphql-js, a returned error counts as thrown. */
+const settled = (value: unknown): unknown => (value instanceof Error ? rethrow(value) : value);
+
+export function showingPlainErrors(resolve: () => unknown): unknown {
+  try {
+    const value = resolve();
+    return value instanceof Promise ? value.then(settled, rethrow) : settled(value);
+  } catch (error) {
+    return rethrow(error);
+  }
+}

@@ -1,0 +1,103 @@
+/** Decides how each field of `typeDefs` is resolved: by a shared resolver, a server resolver or a stored value. */
+import { setImmediate } from 'node:timers/promises';
+import type { GraphQLField, GraphQLFieldResolver, GraphQLObjectType, GraphQLSchema } from 'graphql';
+import type { Definitions } from '../../definitions/definitions.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { Source } from '../../resolvers/streams.ts';
+import { isAsyncIterable, PublishedEvent, publishedEvents } from '../../resolvers/typed/published-events.ts';
+import { relationResolver } from '../../resolvers/typed/relations.ts';
+import { shared } from '../../resolvers/typed/shared-resolver.ts';
+import type { GivenResolver, ResolverMaps, ServerResolver } from './resolver-maps.ts';
+import { placeOf } from './sdl.ts';
+import type { ServerContexts } from './server-context.ts';
+import { type StoredField, storedField } from './stored-fields.ts';
+
+type Field = GraphQLField<unknown, unknown>;
+type Resolver = GraphQLFieldResolver<unknown, Context>;
+
+interface Resolution {
+  readonly resolve?: Resolver;
+  readonly subscribe?: Resolver;
+  readonly extensions?: Readonly<Record<string, unknown>>;
+}
+
+export interface FieldScope {
+  readonly sdl: GraphQLSchema;
+  readonly definitions: Definitions;
+  readonly maps: ResolverMaps;
+  readonly contextOf: ServerContexts;
+  readonly faults: string[];
+}
+
+/** Every collection's type has these fields, and devices rely on them. An SDL may declare them, but not resolve them. */
+export const fixedFields: readonly string[] = ['_id', '_pending'];
+
+export type Resolutions = ReadonlyMap<Field, Resolution>;
+
+/** Adds a fault to the scope for each field that nothing resolves. */
+export const resolutionsOf = (types: readonly GraphQLObjectType[], scope: FieldScope): Resolutions =>
+  new Map(
+    types.flatMap((type) => Object.values(type.getFields()).map((field) => [field, resolutionOf(type, field, scope)])),
+  );
+
+function resolutionOf(type: GraphQLObjectType, field: Field, scope: FieldScope): Resolution {
+  const { sdl, definitions, maps, faults } = scope;
+  const name = `${type.name}.${field.name}`;
+  const fault = (problem: string): Resolution => {
+    faults.push(`${placeOf(field.astNode)}: ${name} ${problem}`);
+    return {};
+  };
+  const given = maps.of(type, field.name);
+  const definition = definitions.collections.find((one) => one.type === type.name);
+  if (definition && fixedFields.includes(field.name))
+    return given ? fault('is set by Tideline: remove its resolver') : {};
+  if (given) return ofGiven(given, name, scope.contextOf);
+  if (type === sdl.getSubscriptionType()) return fault('has no resolver: add { subscribe } to serverResolvers');
+  if (type === sdl.getQueryType() || type === sdl.getMutationType())
+    return fault('has no resolver: add it to resolvers, or to serverResolvers');
+  if (definition === undefined) return { extensions: { showsProperty: true } };
+  const stored = storedField(field, { sdl, definitions, definition });
+  return stored.kind === 'fault' ? fault(stored.problem) : ofStored(stored, field.name);
+}
+
+function ofStored(stored: Exclude<StoredField, { kind: 'fault' }>, name: string): Resolution {
+  if (stored.kind === 'relation') {
+    const { relation } = stored;
+    return { resolve: shared(relationResolver(relation)), extensions: { relation } };
+  }
+  const { property } = stored;
+  return {
+    // A server resolver may return a plain object in place of a document. Its members have the names of the SDL.
+    resolve: (parent) => Object(parent)[property] ?? Object(parent)[name],
+    extensions: { showsProperty: true, pothosExposedField: property },
+  };
+}
+
+function ofGiven(given: GivenResolver, name: string, contextOf: ServerContexts): Resolution {
+  const bound =
+    (resolve: ServerResolver): Resolver =>
+    (parent, args, context, info) =>
+      resolve(parent, args, contextOf(context), info);
+  if (given.kind === 'shared') return { resolve: shared(given.resolve) };
+  if (given.kind === 'server') return { resolve: bound(given.resolve) };
+  const subscribe = bound(given.subscribe);
+  const resolve = given.resolve && bound(given.resolve);
+  return {
+    async subscribe(...operation) {
+      const events = await subscribe(...operation);
+      if (events instanceof Source) return events;
+      if (isAsyncIterable(events)) return publishedEvents(events, name, () => setImmediate());
+      throw new TypeError(`subscribe of ${name} must return live(…), events(…) or an async iterable`);
+    },
+    resolve(event, args, context, info) {
+      if (!(event instanceof PublishedEvent)) return resolve ? resolve(event, args, context, info) : shownOf(event);
+      return resolve ? resolve(event.payload, args, context, info) : Object(event.payload)[info.fieldName];
+    },
+  };
+}
+
+/** Without `resolve`, a subscription shows the documents of `live`, or the document of `events`. */
+function shownOf(event: unknown): unknown {
+  const isLive = Object.hasOwn(Object(event), 'documents') && Object.hasOwn(Object(event), 'initial');
+  return isLive ? Object(event).documents : event;
+}

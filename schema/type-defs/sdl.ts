@@ -1,0 +1,96 @@
+/** Parses `typeDefs` into a schema without resolvers, and names the places in it. */
+import { makeExecutableSchema } from '@graphql-tools/schema';
+import type { IResolvers } from '@graphql-tools/utils';
+import {
+  type ASTNode,
+  type DocumentNode,
+  GraphQLError,
+  type GraphQLSchema,
+  getLocation,
+  isEnumType,
+  isScalarType,
+  Kind,
+  parse,
+  print,
+  Source,
+  visit,
+} from 'graphql';
+import { DefinitionError } from '../../common/errors.ts';
+import { describeFailure } from '../../definitions/error-place.ts';
+import type { OwnSchema, TypeDocument } from '../../definitions/own-schema.ts';
+
+/** Such as `typeDefs, line 12`. The line is counted within the SDL, and a list's item has its index. */
+export function placeOf(node: ASTNode | null | undefined): string {
+  if (node?.loc === undefined) return 'typeDefs';
+  // A definition begins with its description, which may be long.
+  const { source, start } = ('name' in node && node.name?.loc) || node.loc;
+  return `${source.name}, line ${getLocation(source, start).line}`;
+}
+
+/** @throws {DefinitionError} */
+export function documentsOf({ typeDefs }: OwnSchema): readonly DocumentNode[] {
+  return typeDefs.flatMap((given, index) => {
+    const text = textOf(given);
+    const name = typeDefs.length === 1 ? 'typeDefs' : `typeDefs[${index}]`;
+    return text.trim() === '' ? [] : parsed(new Source(text, name));
+  });
+}
+
+/** A document may come from another copy of graphql, and `gql` strips its nodes of their lines, so it is parsed anew. */
+function textOf(given: string | TypeDocument): string {
+  if (typeof given === 'string') return given;
+  // The check of the definitions has seen that this is a document.
+  const printed = print(given as DocumentNode);
+  const original = given.loc?.source.body;
+  // Code may have changed the document since it was parsed.
+  return original !== undefined && print(parse(original)) === printed ? original : printed;
+}
+
+function parsed(source: Source): DocumentNode {
+  try {
+    return parse(source);
+  } catch (cause) {
+    if (!(cause instanceof GraphQLError)) throw cause;
+    const [{ line = 1 } = {}] = cause.locations ?? [];
+    const isPath = /^\S+\.(graphqls?|gql)$/.test(source.body.trim());
+    const remedy = isPath ? ' Pass the text of the file, not its path.' : '';
+    throw new DefinitionError(`${source.name}, line ${line}: ${cause.message}${remedy}`, { cause });
+  }
+}
+
+/**
+ * Merges the documents as Apollo Server and Yoga do, so a type may be extended or declared in several of them.
+ * @throws {DefinitionError}
+ */
+export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema): GraphQLSchema {
+  try {
+    const bare = makeExecutableSchema({ typeDefs: [...documents] });
+    // Default values depend on the functions of scalars, and on the values that stand for an enum's names.
+    const leaves = Object.entries({ ...own.resolvers, ...own.serverResolvers }).filter(([name, given]) => {
+      const type = bare.getType(name);
+      return given !== undefined && (isScalarType(type) || isEnumType(type));
+    });
+    if (leaves.length === 0) return bare;
+    // The library checks the members of each scalar and enum itself.
+    const resolvers = Object.fromEntries(leaves) as IResolvers;
+    return makeExecutableSchema({ typeDefs: [...documents], resolvers });
+  } catch (cause) {
+    const lines = describeFailure(cause).split('\n').filter(Boolean);
+    const located = [...new Set(lines)].map((line) => `${placeOf(unknownNodeOf(line, documents))}: ${line}`);
+    throw new DefinitionError(located.join('\n'), { cause });
+  }
+}
+
+/** graphql-js reports the faults of an SDL without their places, so this finds the name that a message quotes. */
+function unknownNodeOf(message: string, documents: readonly DocumentNode[]): ASTNode | undefined {
+  const [, name] = /^Unknown (?:type|directive):? "@?(\w+)"/.exec(message) ?? [];
+  const found: ASTNode[] = [];
+  for (const document of documents)
+    visit(document, {
+      enter(node) {
+        const isUse = node.kind === Kind.NAMED_TYPE || node.kind === Kind.DIRECTIVE;
+        if (isUse && node.name.value === name) found.push(node);
+      },
+    });
+  return found[0];
+}

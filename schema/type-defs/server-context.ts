@@ -1,0 +1,27 @@
+/** The context of `serverResolvers`: the helpers of `extend`, each bound to the operation. */
+import { memoized } from '../../common/memoized.ts';
+import type { IssueToken } from '../../definitions/extension.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { extensionTools } from '../../resolvers/typed/extension-tools.ts';
+import { transactionOfAnyResult } from '../../resolvers/typed/shared-resolver.ts';
+
+export type ServerContexts = (context: Context) => object;
+
+export function serverContexts(issueToken: IssueToken): ServerContexts {
+  const { reader, live, events, erase, endSessions, fileUrl } = extensionTools;
+  const contextOf: ServerContexts = memoized((context: Context) => ({
+    ...context.ofPlugins,
+    principal: context.principal,
+    isDryRun: context.isDryRun,
+    reader: () => reader(context),
+    transaction: transactionOfAnyResult.bind(undefined, context),
+    asAdmin: () => contextOf(context.asAdmin()),
+    live: live.bind(undefined, context),
+    events: events.bind(undefined, context),
+    erase: erase.bind(undefined, context),
+    endSessions: endSessions.bind(undefined, context),
+    fileUrl: fileUrl.bind(undefined, context),
+    issueToken,
+  }));
+  return contextOf;
+}

@@ -1,0 +1,79 @@
+/**
+ * Serves an app's own SDL. Its types and fields are added to the Pothos builder like those of `extend`, so live
+ * queries, sync and access rules treat them alike. Only a site with `typeDefs` loads this folder.
+ */
+import {
+  type DirectiveNode,
+  type DocumentNode,
+  type GraphQLSchema,
+  isIntrospectionType,
+  isObjectType,
+  isSpecifiedDirective,
+  validateSchema,
+  visit,
+} from 'graphql';
+import { DefinitionError } from '../../common/errors.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import type { IssueToken } from '../../definitions/extension.ts';
+import type { OwnSchema } from '../../definitions/own-schema.ts';
+import type { DeclaredTypes } from '../own-schema.ts';
+import { completed } from './completion.ts';
+import { type FieldScope, resolutionsOf } from './field-resolvers.ts';
+import { PothosTypes } from './pothos-types.ts';
+import { ResolverMaps } from './resolver-maps.ts';
+import { documentsOf, placeOf, schemaOf } from './sdl.ts';
+import { serverContexts } from './server-context.ts';
+
+/** @throws {DefinitionError} lists all faults, one per line, each with its place */
+export function readTypeDefs(own: OwnSchema, definitions: Definitions, issueToken: IssueToken): DeclaredTypes {
+  const documents = documentsOf(own);
+  const sdl = schemaOf(documents, own);
+  refuse(faultsOf(sdl, definitions));
+  const maps = new ResolverMaps(own, sdl);
+  const faults = [...maps.faults(definitions.extend !== undefined)];
+  const scope: FieldScope = { sdl, definitions, maps, contextOf: serverContexts(issueToken), faults };
+  const types = Object.values(sdl.getTypeMap()).filter((type) => !isIntrospectionType(type));
+  const resolutions = resolutionsOf(types.filter(isObjectType), scope);
+  refuse(faults);
+  return {
+    // A plugin may implement the directives.
+    warnings: definitions.plugins ? [] : directiveWarnings(documents, sdl),
+    addTo(builder) {
+      const pothos = new PothosTypes(builder, scope, resolutions);
+      for (const type of types) pothos.add(type);
+    },
+    complete: (schema) => completed(schema, scope),
+  };
+}
+
+function refuse(faults: readonly string[]): void {
+  if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
+}
+
+function faultsOf(sdl: GraphQLSchema, { collections }: Definitions): readonly string[] {
+  // The generated API has a root type of queries, so the SDL may do without one.
+  const errors = validateSchema(sdl).filter(({ message }) => !message.startsWith('Query root type must be provided'));
+  const taken = collections.flatMap(({ name, type }) => {
+    const declared = sdl.getType(type);
+    if (declared === undefined || isObjectType(declared)) return [];
+    const remedy = `give the collection another type name, such as ${type}Row, and let __resolveType choose the types`;
+    return `${placeOf(declared.astNode)}: ${type} is no object type, so it cannot show the collection ${name}: ${remedy}`;
+  });
+  return [...errors.map(({ nodes, message }) => `${placeOf(nodes?.at(-1))}: ${message}`), ...taken];
+}
+
+/** Many servers keep checks in directives such as `@auth`. An app must not lose those without a word. */
+function directiveWarnings(documents: readonly DocumentNode[], sdl: GraphQLSchema): readonly string[] {
+  const firstUses = new Map<string, DirectiveNode>();
+  const Directive = (node: DirectiveNode): void => {
+    const directive = sdl.getDirective(node.name.value);
+    if (directive && !isSpecifiedDirective(directive) && !firstUses.has(directive.name))
+      firstUses.set(directive.name, node);
+  };
+  for (const document of documents) visit(document, { Directive });
+  return Array.from(
+    firstUses,
+    ([name, node]) =>
+      `${placeOf(node)}: @${name} has no effect: move what it checks or does to access rules or resolvers`,
+  );
+}
