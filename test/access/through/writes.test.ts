@@ -1,4 +1,5 @@
 /** A54. A rule with `through` holds for the named mutations, and for no other way of writing. */
+import { createContextCache } from '@pothos/core';
 import { describe, expect, it } from 'vitest';
 import {
   anyone,
@@ -188,6 +189,36 @@ it('A54: through takes a list of rules with their options, and stands beside oth
   expect(await allowed('mutation { edit { _id } }')).toEqual([true, true, true, false]);
   const direct = 'mutation { updateNote(id: "n", set: { text: "c" }) { __typename } }';
   expect(await allowed(direct)).toEqual([false, false, true, false]);
+});
+
+it.each([
+  ['a narrowed API', { api: { generic: false } }],
+  ['server plugins', { plugins: [{ onExecute: () => {} }] }],
+])('A54: through holds with %s, and the caches of Pothos plugins span the operation', async (_, options) => {
+  let caches = 0;
+  const cacheOf = createContextCache(() => (caches += 1));
+  const access = { read: anyone, create: through(['jot'], signedIn) };
+  const definitions = defineCollections(
+    { notes: collection('Note', { text: string() }, { access }) },
+    {
+      ...options,
+      extend(builder, { transaction }) {
+        builder.objectField('Note', 'cache', (t) => t.int({ resolve: (_, __, context) => cacheOf(context) }));
+        builder.mutationField('jot', (t) =>
+          t.field({
+            type: 'Note',
+            resolve: (_, __, context) =>
+              transaction(context, ({ upsert }) => upsert('notes', { text: `${cacheOf(context)}` })),
+          }),
+        );
+      },
+    },
+  );
+  const site = await openSite(definitions);
+  const ann = await user('ann');
+  expect(await site.run('mutation { jot { text cache } }', ann)).toEqual({ jot: { text: '1', cache: 1 } });
+  const direct = await send(site, ann, 'mutation { upsertNote(note: { text: "a" }) { __typename } }');
+  expect(direct.errors).toMatchObject(refusal('jot'));
 });
 
 describe('the admin', () => {
