@@ -25,6 +25,8 @@ export const settingNames = [
   'jwtIssuer',
   'jwtAudience',
   'jwtRequiredClaims',
+  'jwtSubjectClaim',
+  'jwtBearerOptional',
   'jwtRolesClaim',
 ] as const;
 

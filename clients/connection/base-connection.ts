@@ -53,6 +53,8 @@ export interface ConnectionOptions {
    * adapter runs, to notice another user.
    */
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
+  /** The server's `JWT_SUBJECT_CLAIM`, such as `user.id`. With it, the client tells its users apart offline too. */
+  readonly subjectClaim?: string | undefined;
   /** For Node 20, which has no WebSocket: that of the package ws. Without it, live queries use HTTP. */
   readonly webSocketImpl?: unknown;
   /** Sends all HTTP requests. By default, the platform's `fetch`. */
@@ -112,6 +114,7 @@ export class BaseConnection {
     this.#endpoint = new Endpoint(options.url, () => this.#users.latest?.accessToken, this.#reachability, this.fetch);
     this.#users = new Users({
       accessToken: options.accessToken ?? cookies?.token,
+      subjectClaim: options.subjectClaim,
       identify: (accessToken) => this.#endpoint.identify(accessToken),
       changed: () => {
         this.#rateLimit.lift();

@@ -43,6 +43,7 @@ export type Listener = (user: User, former: User | undefined) => void;
 
 export interface UsersOptions {
   readonly accessToken: (() => string | undefined | Promise<string | undefined>) | undefined;
+  readonly subjectClaim?: string | undefined;
   /** Asks the server whose token this is. */
   identify(accessToken: string): Promise<User>;
   /** Called before the listeners. */
@@ -137,7 +138,7 @@ export class Users {
         void handled(token);
         return 'unknown';
       }
-      const user = token === undefined ? nobody : userIn(token);
+      const user = token === undefined ? nobody : this.#userIn(token);
       if (user === undefined) return 'unknown';
       if (user === latest.user) return 'same';
       void handled(this.look());
@@ -172,7 +173,7 @@ export class Users {
   }
 
   async #saw({ number, begunAt }: Look, accessToken: string | undefined): Promise<SignedIn> {
-    const user = accessToken === undefined ? nobody : (userIn(accessToken) ?? (await this.#ask(accessToken)));
+    const user = accessToken === undefined ? nobody : (this.#userIn(accessToken) ?? (await this.#ask(accessToken)));
     if (number < this.#ended) return { accessToken, user };
     const former = this.#latest;
     this.#ended = number;
@@ -190,6 +191,16 @@ export class Users {
     }
     for (const take of this.#waiting) take({ accessToken, user });
     return { accessToken, user };
+  }
+
+  /** The user that a JSON Web Token or a cookie's stand-in names. @returns undefined for other tokens */
+  #userIn(accessToken: string): User | undefined {
+    if (isCookieAuthorization(accessToken)) return userOf(subjectIn(accessToken));
+    const { subjectClaim } = this.#options;
+    const subject = claimIn(payloadOf(accessToken), subjectClaim ?? 'sub');
+    // A larger number has lost digits, so only the server can tell its user.
+    if (subjectClaim && Number.isSafeInteger(subject)) return userOf(String(subject));
+    return typeof subject === 'string' ? userOf(subject) : undefined;
   }
 
   #ask(accessToken: string): Promise<User> {
@@ -226,7 +237,7 @@ export class Users {
     try {
       accessToken = await this.token();
       // The server is asked about a token once.
-      const isPlain = accessToken === undefined || userIn(accessToken) !== undefined;
+      const isPlain = accessToken === undefined || this.#userIn(accessToken) !== undefined;
       if (isPlain || accessToken !== known || accessToken === this.#latest?.accessToken)
         await this.#saw(look, accessToken);
     } catch {
@@ -239,12 +250,9 @@ export class Users {
   }
 }
 
-/** The user that a JSON Web Token or a cookie's stand-in names. @returns undefined for other tokens */
-function userIn(accessToken: string): User | undefined {
-  if (isCookieAuthorization(accessToken)) return userOf(subjectIn(accessToken));
-  const { sub } = payloadOf(accessToken) ?? {};
-  return typeof sub === 'string' ? userOf(sub) : undefined;
-}
+/** @param name of a claim, which may be a URL, or the names of nested claims with dots between them */
+const claimIn = (payload: Readonly<Record<string, unknown>> | undefined, name: string): unknown =>
+  payload?.[name] ?? name.split('.').reduce<unknown>((claims, key) => Object(claims)[key], payload);
 
 /** What decides the rights of a token. A mere renewal does not change it, unless the token is opaque. */
 export function claimsOf(accessToken: string | undefined): string | undefined {

@@ -112,15 +112,17 @@ function configurationOf(
 ) {
   const { sharedSecret, keysFile, keysUrl, introspection, access, hubUrl, hubToken, hubProxy, adopts, ...others } =
     values;
-  const { issuer, audience, requiredClaims, rolesClaim, clockToleranceSeconds, adminSecret, spokeSecret, ...plain } =
-    others;
+  const { issuer, audience, requiredClaims, subjectClaim, rolesClaim, isBearerOptional, ...rest } = others;
+  const { clockToleranceSeconds, adminSecret, spokeSecret, ...plain } = rest;
   const identity: IdentitySettings = {
     authenticate: source.authenticate,
     keys: keySourceOf(sharedSecret, keysFile, keysUrl),
     issuer,
     audience,
     requiredClaims,
+    subjectClaim,
     rolesClaim,
+    isBearerOptional,
     clockToleranceSeconds,
     adminSecret,
     spokeSecret,

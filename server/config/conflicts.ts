@@ -5,7 +5,9 @@ import { isSet, type Source } from './source.ts';
 export const keyVariables = ['JWT_SECRET', 'JWT_JWKS_FILE', 'JWT_JWKS_URL'];
 /** Each refuses some tokens. */
 export const tokenChecks = ['JWT_ISSUER', 'JWT_AUDIENCE', 'JWT_REQUIRED_CLAIMS'];
-const tokenVariables = [...tokenChecks, 'JWT_ROLES_CLAIM', 'JWT_CLOCK_TOLERANCE'];
+/** Cookies do not need these. */
+const onlyForTokens = [...tokenChecks, 'JWT_SUBJECT_CLAIM', 'JWT_BEARER_OPTIONAL'];
+const tokenVariables = [...onlyForTokens, 'JWT_ROLES_CLAIM', 'JWT_CLOCK_TOLERANCE'];
 
 interface Switches {
   readonly trustedDocumentsOnly: boolean;
@@ -86,7 +88,7 @@ function* identityConflicts(source: Source, isExposed: boolean): Generator<strin
     yield 'authenticate: give a function that takes a request, and returns the claims of its user or undefined';
   }
   if (key === undefined) {
-    for (const variable of (authenticate ? tokenChecks : tokenVariables).filter(has)) {
+    for (const variable of (authenticate ? onlyForTokens : tokenVariables).filter(has)) {
       yield `${name(variable)}: has no effect without a key that verifies tokens: set one of ${anyKey}`;
     }
   } else {

@@ -96,6 +96,13 @@ export interface SettingOptions {
    * An object of claims, and the values that every token must have in them: `{"is_anonymous":false}`. Default: `{}`.
    */
   readonly jwtRequiredClaims?: Readonly<Record<string, unknown>> | string | undefined;
+  /**
+   * The claim with the user's id, as a keypath: `user.id`. Every token must have it. An integer becomes a text.
+   * Default: `sub`, as a text.
+   */
+  readonly jwtSubjectClaim?: string | undefined;
+  /** Also accepts a token without `Bearer`, and under other names in `connectionParams`. Default: `false`. */
+  readonly jwtBearerOptional?: boolean | undefined;
   /** The claim with the roles, as a keypath: `realm_access.roles`. A URL counts as one name. Default: `roles`. */
   readonly jwtRolesClaim?: string | undefined;
   /** The seconds by which the clocks of the server and of the issuer may differ. Default: `5`. */

@@ -309,6 +309,20 @@ export const commonSettings = {
     see: 'tokens.md',
     otherNames: /^JWTCLAIMS(?:REQUIRED)?$/,
   },
+  subjectClaim: {
+    variable: 'JWT_SUBJECT_CLAIM',
+    kind: parsedBy(parseClaimPath),
+    defaultInWords: '`sub`, as a text',
+    help: "The claim with the user's id, as a keypath: `user.id`. Every token must have it. An integer becomes a text.",
+    see: 'tokens.md#keep-existing-tokens',
+  },
+  isBearerOptional: {
+    variable: 'JWT_BEARER_OPTIONAL',
+    kind: trueOrFalse,
+    default: 'false',
+    help: 'Also accepts a token without `Bearer`, and under other names in `connectionParams`.',
+    see: 'tokens.md#keep-existing-tokens',
+  },
   rolesClaim: {
     variable: 'JWT_ROLES_CLAIM',
     kind: parsedBy(parseClaimPath),

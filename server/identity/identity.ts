@@ -12,6 +12,7 @@ import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
+import { isBareToken, withBearer } from './bare-tokens.ts';
 import { CookieWatch } from './cookie-watch.ts';
 import { type CookieRequest, Cookies } from './cookies.ts';
 import type { Holder } from './holder.ts';
@@ -53,6 +54,11 @@ const admin: Principal = { ...anonymous, isAdmin: true };
 
 /** Like an expiry: the issuer may give the same user a token of its new key. */
 const withdrawn = () => new UnauthenticatedError('the key of the token was withdrawn: send a new token', true);
+
+function withoutBearer(authorization: string): UnauthenticatedError {
+  const remedy = isBareToken(authorization) ? ', unless JWT_BEARER_OPTIONAL is set' : '';
+  return new UnauthenticatedError(`the authorization must be \`Bearer\`, a space and a token${remedy}`);
+}
 
 /** Of `user:password` in base 64 (RFC 7617). The name does not matter. */
 const passwordIn = (basic: string): string =>
@@ -100,6 +106,11 @@ export class Identity {
     return this.#adminSecret !== undefined;
   }
 
+  /** Whether clients may send their tokens as those of existing apps do. */
+  get isBearerOptional(): boolean {
+    return this.#options.settings.isBearerOptional === true;
+  }
+
   /**
    * The principal behind an `Authorization` header.
    * A9. Nothing else has tokens: URLs end up in logs.
@@ -115,7 +126,8 @@ export class Identity {
   }
 
   /** The sender of a request. A token counts before a cookie. Rejects as `identify` does. */
-  identifySender(credentials: Credentials): MaybePromise<Identification> {
+  identifySender(given: Credentials): MaybePromise<Identification> {
+    const credentials = this.isBearerOptional ? { ...given, authorization: withBearer(given.authorization) } : given;
     const { authorization, cookie } = credentials;
     if (this.#cookies === undefined || (authorization && !isCookieAuthorization(authorization))) {
       const principal = this.identify(authorization);
@@ -195,7 +207,7 @@ export class Identity {
       if (this.#isAdminSecret(passwordIn(basic))) return admin;
       throw new UnauthenticatedError('the password is not the ADMIN_SECRET of this server');
     }
-    if (token === undefined) throw new UnauthenticatedError('the authorization must be `Bearer`, a space and a token');
+    if (token === undefined) throw withoutBearer(authorization);
     if (this.#isAdminSecret(token)) return admin;
     if (this.#keys === undefined) throw new UnauthenticatedError('the token is not the ADMIN_SECRET of this server');
     if (this.#keys.isOverdue) await this.#keys.refresh();

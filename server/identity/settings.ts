@@ -37,6 +37,9 @@ export interface IdentitySettings {
   readonly issuer: string | undefined;
   readonly audience: string | undefined;
   readonly requiredClaims: readonly RequiredClaim[];
+  /** The place of the user's id among the claims. Without it, `sub` may have the id, and only as a text. */
+  readonly subjectClaim?: Path | undefined;
+  readonly isBearerOptional?: boolean | undefined;
   /** The place of the roles among the claims. */
   readonly rolesClaim: Path;
   readonly clockToleranceSeconds: number;
@@ -54,9 +57,11 @@ const isLongSecret = (text: string): boolean => Buffer.byteLength(text) >= acces
 /** It travels in a header, as one word. */
 export const isAdminSecret = (text: string): boolean => isLongSecret(text) && /^[!-~]+$/.test(text);
 
+const shortSecret = `${secretRemedy}: one token is enough to guess a short secret, so replace it wherever it signs tokens`;
+
 /** @throws {ConfigurationError} */
 export function checkedSharedSecret(text: string): string {
-  const problem = otherFormOf(text) ?? (isLongSecret(text) ? undefined : secretRemedy);
+  const problem = otherFormOf(text) ?? (isLongSecret(text) ? undefined : shortSecret);
   if (problem !== undefined) throw new ConfigurationError([problem]);
   return text;
 }

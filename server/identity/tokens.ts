@@ -10,6 +10,7 @@ import { parseClaims } from './claims-json.ts';
 import type { KeyName, Keys } from './keys.ts';
 import { isMet } from './required-claims.ts';
 import type { IdentitySettings } from './settings.ts';
+import { subjectAt } from './subject-claim.ts';
 
 /** @throws {UnauthenticatedError} @throws {StoreUnavailableError} the token's key cannot be read */
 export async function verifyToken(
@@ -26,7 +27,7 @@ export async function verifyToken(
       clockTolerance: clockToleranceSeconds,
       currentDate: new Date(now),
     });
-    return { principal: principalOf(payload, claimsOf(token), settings), key };
+    return { principal: principalOfToken(payload, claimsOf(token), settings), key };
   } catch (error) {
     if (error instanceof StoreUnavailableError || error instanceof UnauthenticatedError) throw error;
     if (error instanceof errors.JWTExpired) throw expired();
@@ -41,9 +42,27 @@ const refused = (problem: string) => new UnauthenticatedError(`the token is refu
 /** The last instant that RFC 3339 can write. Some issuers give a far later one for "never". */
 const latestMilliseconds = Date.parse('9999-12-31T23:59:59.999Z');
 
+interface Payload {
+  readonly sub?: unknown;
+  readonly exp?: number | undefined;
+}
+
+/** Rules and resolvers find the user's id in `sub`, wherever the token has it. @throws {UnauthenticatedError} */
+function principalOfToken(payload: Payload, claims: ValueObject, settings: IdentitySettings): Principal {
+  const { subjectClaim } = settings;
+  if (subjectClaim === undefined) {
+    if (typeof payload.sub === 'number') throw refused('its `sub` must be a text, unless JWT_SUBJECT_CLAIM is `sub`');
+    return principalOf(payload, claims, settings);
+  }
+  const sub = subjectAt(claims, subjectClaim);
+  if (sub === undefined)
+    throw refused(`its \`${subjectClaim.join('.')}\` must be a text or an integer, as JWT_SUBJECT_CLAIM names it`);
+  return { ...principalOf({ ...payload, sub }, claims, settings), claims: { ...claims, sub } };
+}
+
 /** @throws {UnauthenticatedError} */
 export function principalOf(
-  { sub, exp }: { readonly sub?: unknown; readonly exp?: number | undefined },
+  { sub, exp }: Payload,
   claims: ValueObject,
   { rolesClaim, requiredClaims }: IdentitySettings,
 ): Principal {

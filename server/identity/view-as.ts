@@ -4,7 +4,8 @@ import { BadUserInputError, UnauthenticatedError } from '../../common/errors.ts'
 import { isRecord, suggestion } from '../../definitions/check-conditions.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import type { IdentitySettings } from './settings.ts';
-import { completedClaims } from './sign-token.ts';
+import { completedClaims, withSubjectClaim } from './sign-token.ts';
+import { subjectAt } from './subject-claim.ts';
 import { principalOf } from './tokens.ts';
 
 const argument = 'extensions.viewAs';
@@ -24,7 +25,9 @@ export function viewedPrincipal(described: unknown, settings: IdentitySettings):
   if (!Array.isArray(roles) || !roles.every((role) => typeof role === 'string'))
     throw new BadUserInputError(`${argument}.roles`, 'must be a list of strings');
   const given = objectFromJson(described.claims ?? {}, `${argument}.claims`);
-  const claims = completedClaims(sub === undefined ? given : { ...given, sub }, roles, settings);
+  const subject = sub ?? (settings.subjectClaim && subjectAt(given, settings.subjectClaim));
+  const named = subject === undefined ? given : { ...withSubjectClaim(given, subject, settings), sub: subject };
+  const claims = completedClaims(named, roles, settings);
   try {
     return principalOf({ sub: claims.sub }, claims, settings);
   } catch (cause) {

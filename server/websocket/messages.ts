@@ -19,8 +19,20 @@ export function authorizationIn(payload: Record<string, unknown> | undefined): s
   return header === undefined || header === null ? undefined : String(header);
 }
 
-export const credentialsIn = (payload: Record<string, unknown> | undefined, ofUpgrade: Credentials): Credentials => ({
-  authorization: authorizationIn(payload) ?? ofUpgrade.authorization,
+/** The other places that the guides of Apollo and Hasura have taught. */
+function legacyTokenIn(payload: Record<string, unknown> | undefined): string | undefined {
+  const { headers, authToken, token, accessToken } = payload ?? {};
+  const given = [authorizationIn(Object(headers)), authToken, token, accessToken];
+  return given.find((one): one is string => typeof one === 'string' && one !== '');
+}
+
+export const credentialsIn = (
+  payload: Record<string, unknown> | undefined,
+  ofUpgrade: Credentials,
+  isBearerOptional: boolean,
+): Credentials => ({
+  authorization:
+    authorizationIn(payload) ?? (isBearerOptional ? legacyTokenIn(payload) : undefined) ?? ofUpgrade.authorization,
   cookie: ofUpgrade.cookie,
   isVisitor: payload?.isVisitor === true,
 });

@@ -256,7 +256,7 @@ export class WebSocketSession implements Holder, Dismissible {
   /** Closes the connection if the token is refused. */
   async #identify(payload: Record<string, unknown> | undefined): Promise<Identification | undefined> {
     try {
-      const credentials = credentialsIn(payload, this.#options);
+      const credentials = credentialsIn(payload, this.#options, this.#options.identity.isBearerOptional);
       const found = await this.#options.identity.identifySender(credentials);
       this.#authorization = credentials.authorization;
       return found;

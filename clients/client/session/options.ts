@@ -26,6 +26,7 @@ interface GivenOptions {
   readonly sync?: readonly unknown[] | undefined;
   readonly webSocketImpl?: unknown;
   readonly accessToken?: unknown;
+  readonly subjectClaim?: unknown;
   readonly fileCacheBytes?: unknown;
   readonly sha256?: NativeSha256 | undefined;
   readonly autoSync?: unknown;
@@ -37,14 +38,19 @@ interface GivenOptions {
   readonly log?: Log | undefined;
 }
 
-/** @throws {RequestError} */
-export function checkedOptions(options: GivenOptions): CheckedOptions {
-  const scopes = [...new Set((options.sync ?? []).map(checkedName))];
-  if (scopes.length > syncLimits.scopes) throw tooManyScopes();
+function checkConnection(options: GivenOptions): void {
   if (options.webSocketImpl != null && typeof options.webSocketImpl !== 'function')
     throw badInput("webSocketImpl: pass a class, such as the WebSocket of the package 'ws'");
   if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
     throw badInput('accessToken: pass a function that returns the token');
+  if (typeof (options.subjectClaim ?? '') !== 'string') throw badInput("subjectClaim: pass a name, such as 'user.id'");
+}
+
+/** @throws {RequestError} */
+export function checkedOptions(options: GivenOptions): CheckedOptions {
+  const scopes = [...new Set((options.sync ?? []).map(checkedName))];
+  if (scopes.length > syncLimits.scopes) throw tooManyScopes();
+  checkConnection(options);
   const fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
   if (typeof fileCacheBytes !== 'number' || !(fileCacheBytes >= 0))
     throw badInput('fileCacheBytes: pass a number of bytes');

@@ -2,6 +2,7 @@
 
 import type { GraphQLFormattedError } from 'graphql';
 import { isDevelopment } from '../../connection/development.ts';
+import { userOf } from '../../connection/users.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { ReadSession } from './device.ts';
 import type * as diagnostics from './diagnostics.ts';
@@ -45,7 +46,15 @@ export class Warnings {
     if (reasons.length > 0) void this.#warn(subjectOf(request), ({ effectWarning }) => effectWarning(request, reasons));
   }
 
+  /** A client that reads another claim than the server may take two users for one. */
+  #checkUser(): void {
+    const { store, link } = this.#session;
+    const subject = store.copy.manifest?.manifest.subject;
+    if (subject && userOf(subject) !== link.user) void this.#warn('subjectClaim', ({ otherSubject }) => otherSubject);
+  }
+
   checkScopes(): void {
+    this.#checkUser();
     const { copy } = this.#session.store;
     for (const name of (this.#isOn && copy.manifest?.manifest.unreadable) || [])
       if (copy.scopes.some(({ collection }) => collection === name))

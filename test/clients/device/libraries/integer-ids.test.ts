@@ -74,6 +74,7 @@ async function open() {
   return { server, device, openTab };
 }
 
+type Data = Record<string, unknown>;
 type Opened = Awaited<ReturnType<typeof open>>;
 
 interface Library {
@@ -124,8 +125,8 @@ async function relayApp({ server }: Opened): Promise<Mount> {
   return ({ client }) => {
     const environment = createRelayEnvironment(client);
     environment.retain(operation);
-    const commit = (name: string, optimisticResponse?: object) =>
-      relay.commitMutation<{ variables: object; response: unknown; rawResponse: object }>(environment, {
+    const commit = (name: string, optimisticResponse?: Data) =>
+      relay.commitMutation<{ variables: Data; response: Data; rawResponse: Data }>(environment, {
         mutation: artefacts.request(name),
         variables: {},
         optimisticResponse,
