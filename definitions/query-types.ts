@@ -15,6 +15,13 @@ type Modes<Fields> = {
     : { readonly mode?: 'DEFAULT' | 'INSENSITIVE' };
 };
 
+/** Attachments and JSON have no filter in GraphQL, but `find` can test whether they are present. */
+type Presences<Fields> = {
+  readonly [Name in keyof Fields as Fields[Name] extends { readonly kind: 'attachment' | 'json' | 'map' }
+    ? Name
+    : never]?: Fields[Name] extends { readonly fields: infer Inner } ? Presences<Inner> : { readonly exists?: boolean };
+};
+
 interface IdConditions {
   readonly eq?: string;
   readonly ne?: string;
@@ -25,7 +32,8 @@ interface IdConditions {
 
 /** A filter, as `where` takes it in GraphQL. */
 export type Where<Fields> = FieldConditions<Fields> &
-  Modes<Fields> & {
+  Modes<Fields> &
+  Presences<Fields> & {
     readonly _id?: IdConditions;
     readonly and?: readonly Where<Fields>[];
     readonly or?: readonly Where<Fields>[];

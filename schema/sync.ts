@@ -1,15 +1,19 @@
 /** Adds the subscription `sync` to the schema. */
-import { type GraphQLResolveInfo, type GraphQLSchema, getVariableValues, Kind, parseType } from 'graphql';
+import { type GraphQLResolveInfo, type GraphQLSchema, getVariableValues, isInputType, Kind, parseType } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { textOf } from '../access/text.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { loadLimits } from '../common/limits/devices.ts';
 import { memoized } from '../common/memoized.ts';
+import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import type { Json } from '../replica/values/json.ts';
 import { selectedFields } from '../resolvers/selection.ts';
+import { readFindFilter } from '../resolvers/sync/find-filters.ts';
+import { isFindOrder } from '../resolvers/sync/find-orders.ts';
 import type { ScopeInput } from '../resolvers/sync/scope-input.ts';
 import { openSync, type SentOperationInput } from '../resolvers/sync/sync.ts';
 import type { SyncEvent } from '../resolvers/sync/sync-source.ts';
+import type { TypedInput } from '../resolvers/typed/filters.ts';
 import { namesOf } from './app-schema.ts';
 import type { Builder } from './builder/builder.ts';
 import { manifestOf } from './manifest.ts';
@@ -103,10 +107,8 @@ export function addSync(builder: Builder): void {
       },
       subscribe: (_, args, context, info) =>
         openSync(args, context, {
-          typedWhere: ({ type }, where) =>
-            typedValue('where', namesOf(info.schema).generated(`${type}Filter`), where, info),
-          typedOrderBy: ({ type }, orderBy) =>
-            typedValue('orderBy', `[${namesOf(info.schema).generated(`${type}Order`)}!]`, orderBy, info),
+          typedWhere: (definition, where) => typedWhere(definition, where, context.definitions, info),
+          typedOrderBy: (definition, orderBy) => typedOrderBy(definition, orderBy, info),
           asksForManifest: selectedFields(info, []).has('manifest'),
           manifest(collections) {
             const { definitions, principal, replica } = context;
@@ -132,15 +134,46 @@ const typedValuesOf = memoized(
     }),
 );
 
-/** Reads JSON as GraphQL reads a variable of a type. @throws {BadUserInputError} */
-function typedValue<Value>(name: string, type: string, json: unknown, info: GraphQLResolveInfo): Value | undefined {
+/** @throws {BadUserInputError} */
+function typedWhere(
+  definition: CollectionDefinition,
+  where: unknown,
+  definitions: Definitions,
+  info: GraphQLResolveInfo,
+): TypedInput | undefined {
+  const name = namesOf(info.schema).generated(`${definition.type}Filter`);
+  const type = info.schema.getType(name);
+  const schema = { definitions, definition, type: isInputType(type) ? type : undefined };
+  const read = () => readFindFilter(where, schema, (json) => coerced('where', name, json, info));
+  return typedValue(name, where, info, read);
+}
+
+/** @throws {BadUserInputError} */
+function typedOrderBy(
+  definition: CollectionDefinition,
+  orderBy: unknown,
+  info: GraphQLResolveInfo,
+): readonly TypedInput[] | undefined {
+  const type = `[${namesOf(info.schema).generated(`${definition.type}Order`)}!]`;
+  const read = () => (isFindOrder(definition, orderBy) ? orderBy : coerced('orderBy', type, orderBy, info));
+  return typedValue(type, orderBy, info, read);
+}
+
+/** The cast holds because a value is kept under the name of the type for which it was read. */
+function typedValue<Value>(
+  type: string,
+  json: unknown,
+  info: GraphQLResolveInfo,
+  read: () => object,
+): Value | undefined {
   if (json == null) return undefined;
   const key = type + textOf(json);
-  const value = typedValuesOf(info.schema).get(key) ?? coerced(name, type, json, info);
+  const value = typedValuesOf(info.schema).get(key) ?? read();
   typedValuesOf(info.schema).set(key, value);
   return value as Value;
 }
 
+/** Reads JSON as GraphQL reads a variable of a type. @throws {BadUserInputError} */
 function coerced(name: string, type: string, json: unknown, info: GraphQLResolveInfo): object {
   const variable = { kind: Kind.VARIABLE, name: { kind: Kind.NAME, value: name } } as const;
   const declared = { kind: Kind.VARIABLE_DEFINITION, variable, type: parseType(type) } as const;

@@ -1,6 +1,6 @@
 /** The schema, the definitions and the user of a manifest. */
 
-import type { GraphQLSchema } from 'graphql';
+import { type GraphQLInputType, type GraphQLSchema, isInputType } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { noRules } from '../../definitions/rules.ts';
@@ -52,6 +52,16 @@ export function apiOf(manifest: Manifest, resolvers?: PageResolvers): Api {
       checkDocument: (name, values, argument) => checkFields(byName.get(name)?.fields ?? {}, values, argument),
     },
   };
+}
+
+/** The GraphQL type of a collection's `where`. */
+export function filterTypeOf(
+  { schema, manifest }: Api,
+  definition: CollectionDefinition,
+): GraphQLInputType | undefined {
+  const name = `${definition.type}Filter`;
+  const type = schema.getType(manifest.renamed?.[name] ?? name);
+  return isInputType(type) ? type : undefined;
 }
 
 /** The cast holds because the server has copied the members from a checked definition. */

@@ -1,5 +1,5 @@
 /** V11. Decides whether the device has all documents that a read may find. docs/internals/device-engine.md. */
-import { coerceInputValue, isInputType } from 'graphql';
+import { coerceInputValue } from 'graphql';
 import type { ReadFrom } from '../../access/rule-filter.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -17,8 +17,9 @@ import type { Value } from '../../replica/values/value.ts';
 import { decodeGlobalId } from '../../resolvers/global-ids.ts';
 import { withOwnMembers } from '../../resolvers/inherited-names.ts';
 import { conditionOf, type Each, splitEach } from '../../resolvers/sync/each.ts';
+import { readFindFilter } from '../../resolvers/sync/find-filters.ts';
 import { isTypedInput, typedFilter, typedOrder } from '../../resolvers/typed/filters.ts';
-import type { Api } from './api.ts';
+import { type Api, filterTypeOf } from './api.ts';
 import type { LoadedScope, Variables } from './engine-types.ts';
 import { implies } from './implication.ts';
 import { entryOf } from './keyed.ts';
@@ -124,7 +125,7 @@ export class Coverage {
     return (
       this.#whole.has(collection) ||
       implies(filter, besides ? [...filters, besides] : filters, {
-        hasAll: (path, value) => typeof value === 'string' && this.#hasAll(collection, path, value, evidence),
+        hasAll: (path, value) => this.#hasAll(collection, path, value, evidence),
         passes: (test, value) => this.#passes(test, value, evidence),
       })
     );
@@ -228,9 +229,9 @@ export class Coverage {
   /** @throws if the manifest cannot read the filter */
   #filterOf(definition: CollectionDefinition, where: Variables | undefined): Filter | undefined {
     const { definitions, schema } = this.#api;
-    const name = `${definition.type}Filter`;
-    const type = schema.getType(this.#api.manifest.renamed?.[name] ?? name);
-    const input = isInputType(type) && coerceInputValue(withOwnMembers(where ?? {}, schema), type);
+    const type = filterTypeOf(this.#api, definition);
+    const coerce = (json: unknown) => type && coerceInputValue(withOwnMembers(json, schema), type);
+    const input = readFindFilter(where ?? {}, { definitions, definition, type }, coerce);
     if (!isTypedInput(input)) throw needsServer('this filter');
     const join = (path: Path, target?: ReadFrom): Filter => {
       const test: Filter = { kind: 'passes', path, test: () => false };
@@ -244,7 +245,9 @@ export class Coverage {
     return fieldBelow(rootOf(this.#api.definitions.get(collection)), withoutMembers(path));
   }
 
-  #hasAll(collection: string, path: Path, id: string, evidence: Evidence): boolean {
+  #hasAll(collection: string, path: Path, id: Value, evidence: Evidence): boolean {
+    // A list of ids may have the null of an empty reference, which is no document's `_id`.
+    if (typeof id !== 'string') return isIdPath(path);
     // A global id is first tried as an `_id`, which must not send every operation of Relay to the server.
     if (isIdPath(path))
       return evidence.slot(collection, id) !== undefined || decodeGlobalId(id)?.collection === collection;

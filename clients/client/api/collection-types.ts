@@ -48,7 +48,7 @@ type FieldFilter<Collections, Field> = Field extends { readonly kind: 'map'; rea
         ? Comparisons<Member> & { readonly key: string }
         : Field extends { readonly kind: ComparedKind | 'enumeration' }
           ? Comparisons<Field>
-          : never;
+          : Comparisons<Field, 'exists'>;
 
 /** The fields that show the ids of references: `jobId`. */
 type IdName<Fields> = {

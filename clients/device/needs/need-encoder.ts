@@ -1,18 +1,22 @@
 /** Encodes a read as a need (V64). A filter through a reference is a list of ids by now, so no need follows one. */
+import type { GraphQLInputType } from 'graphql';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import type { CollectionDefinition } from '../../../definitions/definitions.ts';
 import { idField } from '../../../definitions/names.ts';
 import { fieldBelow, referenceIn, rootOf } from '../../../definitions/values.ts';
-import { isIdPath, storedPath } from '../../../replica/query/filters/fields.ts';
+import { formAt, isIdPath, storedPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
-import { canonicalJson, plainJson } from '../../../replica/values/canonical-json.ts';
+import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { decodeGlobalId } from '../../../resolvers/global-ids.ts';
 import { isTypedInput, type TypedInput } from '../../../resolvers/typed/filters.ts';
+import { type Api, filterTypeOf } from '../api.ts';
+import { sameJson } from '../results.ts';
 import { isMemberTest, type MemberTest } from './loaded-family.ts';
 import { familyName, type Member, type Need } from './needs.ts';
 import { needOfIds } from './planned-needs.ts';
+import { spelledFilter } from './untyped-operands.ts';
 
 /** The typed conditions from which the parts of filters were made. */
 export type TypedConditions = WeakMap<Filter, TypedInput>;
@@ -28,9 +32,11 @@ export class NeedEncoder {
   readonly #definition: CollectionDefinition;
   readonly #conditions: TypedConditions;
   readonly #subject: string | undefined;
+  readonly #filterType: GraphQLInputType | undefined;
 
-  constructor(definition: CollectionDefinition, conditions: TypedConditions, subject: string | undefined) {
-    this.#subject = subject;
+  constructor(api: Api, definition: CollectionDefinition, conditions: TypedConditions) {
+    this.#subject = api.principal.subject;
+    this.#filterType = filterTypeOf(api, definition);
     this.#definition = definition;
     this.#conditions = conditions;
   }
@@ -65,7 +71,7 @@ export class NeedEncoder {
     const collection = this.#definition.name;
     const others = parts.filter((part) => part !== varied).map((part) => this.#typed(part));
     if (others.includes(undefined)) return undefined;
-    const texts = [...new Set(others.map((other) => canonicalJson(plainJson(other))))].sort();
+    const texts = [...new Set(others.map((other) => canonicalJson(spelledFilter(other, this.#filterType))))].sort();
     const and: TypedInput[] = texts.map((text) => JSON.parse(text));
     const { path, member = '' } = (varied && this.#memberIn(varied)) ?? {};
     const orderBy = window?.order.map((field) => nested(this.#namesAt(field.path), field.direction));
@@ -84,10 +90,11 @@ export class NeedEncoder {
     return ways.length === 1 ? this.#partsOf(ways[0]) : [filter];
   }
 
-  /** Undefined unless the typed condition has just one text or number. */
+  /** Undefined unless the typed condition has just one text or number, which fits its GraphQL type. */
   #memberIn(test: Filter): { readonly path: readonly string[]; readonly member: Member } | undefined {
     const path: string[] = [];
-    let member: unknown = this.#typed(test);
+    const typed = this.#typed(test);
+    let member: unknown = typed;
     while (isTypedInput(member)) {
       const [entry, other] = Object.entries(member);
       if (entry === undefined || other !== undefined) return undefined;
@@ -95,7 +102,8 @@ export class NeedEncoder {
       member = entry[1];
     }
     if (path.at(-1) !== test.kind) return undefined;
-    return typeof member === 'string' || typeof member === 'number' ? { path, member } : undefined;
+    if (typeof member !== 'string' && typeof member !== 'number') return undefined;
+    return sameJson(spelledFilter(typed, this.#filterType), typed) ? { path, member } : undefined;
   }
 
   #typed(filter: Filter): TypedInput | undefined {
@@ -103,11 +111,16 @@ export class NeedEncoder {
       const not = this.#typed(filter.filter);
       return not && { not };
     }
-    if ('path' in filter && this.#targetOf(filter.path) !== undefined) return this.#typedIds(filter);
+    if ('path' in filter && this.#comparesIds(filter.path)) return this.#typedIds(filter);
     const given = this.#conditions.get(filter);
     if (given !== undefined || !('filters' in filter)) return given;
     const parts = filter.filters.map((part) => this.#typed(part));
     return parts.includes(undefined) ? undefined : { [filter.kind]: parts };
+  }
+
+  /** A comparison that ignores case compares folded texts, which only its own condition can spell. */
+  #comparesIds(path: Path): boolean {
+    return this.#targetOf(path) !== undefined && formAt(path) === undefined;
   }
 
   #typedIds(filter: Extract<Filter, { readonly path: Path }>): TypedInput | undefined {

@@ -176,7 +176,7 @@ export class SurveyReader extends LocalReader {
 
   #encoderOf(collection: string): NeedEncoder {
     const definition = this.ground.api.definitions.get(collection) ?? this.miss(needsServer(collection));
-    return new NeedEncoder(definition, this.#conditions, this.context.principal.subject);
+    return new NeedEncoder(this.ground.api, definition, this.#conditions);
   }
 }
 
