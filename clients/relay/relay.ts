@@ -45,7 +45,7 @@ export function createRelayEnvironment(client: OperationClient, options: RelayOp
   return new LiveEnvironment(client, { ...options, getDataID, store });
 }
 
-/** Relay's default, which it does not export. Relay refuses an id that is a number, and other types may have the same. */
+/** Relay's default, which it does not export. Relay refuses a number, and other types may have the same one. */
 const usualId: NonNullable<RelayOptions['getDataID']> = ({ id }, type) =>
   typeof id === 'number' ? `${type}:${id}` : (id ?? (type === 'Viewer' ? 'client:root:viewer' : undefined));
 
