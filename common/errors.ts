@@ -123,6 +123,21 @@ export class NotUniqueError extends TidelineError {
   }
 }
 
+/** A queued mutation has shown a number that its device does not hold, as after a restore from an older backup. */
+export class NumberNotReservedError extends TidelineError {
+  readonly code = 'NUMBER_NOT_RESERVED';
+  readonly #details: Readonly<{ collection: string; id: string; field: string; number: number }>;
+  /** @param id of the document that was to be created */
+  constructor(collection: string, id: string, field: string, number: number) {
+    const problem = `this device no longer holds the number ${number} of ${JSON.stringify(collection)}`;
+    super(`${field}: ${problem}: retry the mutation, and its document gets another number`);
+    this.#details = { collection, id, field, number };
+  }
+  override get details() {
+    return this.#details;
+  }
+}
+
 export class PreconditionFailedError extends TidelineError {
   readonly code = 'PRECONDITION_FAILED';
   constructor(collection: string, id: string, problem = 'has changed since the token in ifUnchangedSince') {

@@ -36,10 +36,16 @@ export const lossDocument = `query TidelineLoss($collection: String!, $token: Ca
   viewer { lossVerdicts(collection: $collection, token: $token, rows: $rows) }
 }`;
 
+/** C28. */
+export const reserveDocument = `mutation TidelineReserve($sequence: String!, $holder: String!) {
+  _reserveNumbers(sequence: $sequence, holder: $holder)
+}`;
+
 export const deviceDocuments: ReadonlySet<string> = new Set([
   syncDocument,
   modeDocument,
   amendmentDocument,
   lossDocument,
+  reserveDocument,
   fenceDocument,
 ]);

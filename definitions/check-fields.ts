@@ -71,7 +71,7 @@ const ofKeypaths = new Map([
 /** Members that the functions of the language set themselves, besides `kind`. */
 const structureByKind: Partial<Record<FieldDefinition['kind'], readonly string[]>> = {
   string: ['format'],
-  int: ['sequencePer'],
+  int: ['sequencePer', 'sequenceReserve'],
   enumeration: ['name', 'values'],
   reference: ['to'],
   list: ['of'],

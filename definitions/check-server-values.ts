@@ -1,5 +1,6 @@
 /** Checks the options by which the server sets a field: `onCreate`, `onWrite`, and those of `sequence()`. */
 import { DefinitionError } from '../common/errors.ts';
+import { reserveLimits } from '../common/limits/unique-values.ts';
 import { asDefinition, claimOf, isClaim, isRecord, type Members } from './check-conditions.ts';
 import type { ServerValue, ValueSource } from './definitions.ts';
 import { isNames } from './indexes.ts';
@@ -17,7 +18,19 @@ export function serverValueOf(field: Members, inValue: boolean): ServerValue | u
   const per = [field.sequencePer].flat();
   if (!isNames(per))
     throw new DefinitionError("its per must be the name of a field, such as 'project', or a list of names");
-  return { on: 'create', source: { kind: 'sequence', per } };
+  return { on: 'create', source: { kind: 'sequence', per, reserve: reserveOf(field.sequenceReserve, per) } };
+}
+
+function reserveOf(reserve: unknown, per: readonly string[]): number | undefined {
+  if (reserve === undefined) return undefined;
+  const most = reserveLimits.blockNumbers;
+  const count = Number.isInteger(reserve) ? Number(reserve) : 0;
+  if (count < 1 || count > most) throw new DefinitionError(`its reserve must be a whole number from 1 to ${most}`);
+  if (per.length > 0)
+    throw new DefinitionError(
+      'it cannot have both per and reserve, as a device cannot hold numbers of every group: remove one of them',
+    );
+  return count;
 }
 
 function sourceOf(field: Members, option: string): ValueSource {

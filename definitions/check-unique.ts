@@ -46,20 +46,21 @@ function combinationOf(source: unknown): { names: readonly string[]; ignoreCase:
 export function checkSequences(fields: FieldDefinitions, fault: Fault): Sequence[] | undefined {
   const sequences: Sequence[] = [];
   for (const { path, field } of definedFields({ fields })) {
-    const names = sequencePer(field);
-    if (names === undefined) continue;
+    const source = sequenceIn(field);
+    if (source === undefined) continue;
+    const { per: names, reserve } = source;
     reported(`the sequence ${path.join('.')}`, fault, () => {
-      const numbered = names.find((name) => sequencePer(fieldNamed(name, fields).field) !== undefined);
+      const numbered = names.find((name) => sequenceIn(fieldNamed(name, fields).field) !== undefined);
       if (numbered !== undefined) throw new DefinitionError(`its per names a sequence: remove ${numbered}`);
-      sequences.push({ path, per: keyOf(names, fields) });
+      sequences.push({ path, per: keyOf(names, fields), reserve });
     });
   }
   return sequences.length === 0 ? undefined : sequences;
 }
 
-function sequencePer(field: FieldDefinition): readonly string[] | undefined {
+function sequenceIn(field: FieldDefinition) {
   const source = 'serverValue' in field ? field.serverValue?.source : undefined;
-  return source?.kind === 'sequence' ? source.per : undefined;
+  return source?.kind === 'sequence' ? source : undefined;
 }
 
 /** Their values merge or have no plain equality. */

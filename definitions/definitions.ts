@@ -57,7 +57,7 @@ export type ValueSource =
   | { readonly kind: 'now' }
   | { readonly kind: 'claim'; readonly path: Path }
   /** `per` has the names of the fields whose values choose the sequence. */
-  | { readonly kind: 'sequence'; readonly per: readonly string[] };
+  | { readonly kind: 'sequence'; readonly per: readonly string[]; readonly reserve?: number | undefined };
 
 export interface ServerValue {
   /** `write` includes the creation. */
@@ -155,6 +155,8 @@ export interface Sequence {
   readonly path: Path;
   /** Documents that differ in one of these fields are numbered apart. */
   readonly per: readonly Path[];
+  /** How many numbers a device holds in advance. Only a sequence without `per` has it. */
+  readonly reserve?: number | undefined;
 }
 
 /** What a device's queued mutation does about a document that somebody else has removed meanwhile. */

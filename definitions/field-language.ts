@@ -107,6 +107,11 @@ interface DateTimeOptions extends PlainValueOptions<Claim | typeof now>, WithDef
 interface SequenceOptions extends Omit<ValueOptions, 'write'>, Written {
   /** Documents that differ in this field, or in one of these fields, are numbered apart. */
   readonly per?: string | readonly string[] | undefined;
+  /**
+   * A signed-in device holds up to so many numbers in advance, so that a document made offline has its final number.
+   * Numbers then have gaps, and do not tell which document is older. It cannot be combined with `per`.
+   */
+  readonly reserve?: number | undefined;
 }
 
 type ScalarField<Kind extends ScalarDefinition['kind']> = ScalarDefinition & { readonly kind: Kind };
@@ -189,8 +194,8 @@ export const int = <const Given>(
 export const sequence = <const Given>(
   options?: Noted<string | SequenceOptions, Given>,
 ): ScalarField<'int'> & RowTraits<boolean, FormerName<Given>> => {
-  const { per = [], ...others }: SequenceOptions = optionsOf(options);
-  return scalar('int', { ...others, sequencePer: per });
+  const { per = [], reserve, ...others }: SequenceOptions = optionsOf(options);
+  return scalar('int', { ...others, sequencePer: per, ...(reserve !== undefined && { sequenceReserve: reserve }) });
 };
 
 /** A 64-bit integer. Clients get it as a string, because JavaScript would round it. */

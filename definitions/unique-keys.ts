@@ -22,6 +22,8 @@ export interface UniqueKey {
   readonly fields: readonly KeyField[];
   /** Whether the last field is the number of a sequence, and the others are its `per`. */
   readonly isSequence: boolean;
+  /** @see Sequence.reserve */
+  readonly reserve?: number | undefined;
 }
 
 export const uniqueKeysOf = memoized((definition: CollectionDefinition): readonly UniqueKey[] => {
@@ -33,7 +35,7 @@ export const uniqueKeysOf = memoized((definition: CollectionDefinition): readonl
   });
   return [
     ...unique.map((paths) => keyOf(paths, false)),
-    ...sequences.map(({ per, path }) => keyOf([...per, path], true)),
+    ...sequences.map(({ per, path, reserve }) => ({ ...keyOf([...per, path], true), reserve })),
   ];
 });
 

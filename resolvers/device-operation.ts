@@ -4,6 +4,7 @@ import type { Rights } from '../access/rights.ts';
 import type { Doubts, ShowingDevice } from '../access/shown-rows.ts';
 import { sha256Hex } from '../common/sha256.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
+import type { ReservedNumbers } from './reserved-numbers.ts';
 
 /** V27. The documents that an operation names by their ids, each as its collection, a space and its id. */
 export interface NamedRows {
@@ -24,6 +25,7 @@ export interface DeviceOperationOptions {
   /** By the response key of a write by filter: the ids that the device matched. */
   readonly matched?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly rows?: NamedRows | undefined;
+  readonly numbers?: ReservedNumbers | undefined;
   readonly subject: string | undefined;
   readonly rights?: Rights | undefined;
   readonly doubts?: Doubts | undefined;
@@ -79,6 +81,10 @@ export class DeviceOperation implements ShowingDevice {
   enter(responseKey: string): void {
     this.#responseKey = responseKey;
     this.#counts = new Map();
+  }
+
+  get numbers(): ReservedNumbers | undefined {
+    return this.#options.numbers;
   }
 
   get responseKey(): string {

@@ -116,6 +116,8 @@ export interface Manifest {
   readonly showsErrors?: true;
   /** The collections of which no rule lets the user read a document. Left out if there are none. */
   readonly unreadable?: readonly string[];
+  /** C28. The sequences in which the device holds up to `size` numbers. Left out if there are none. */
+  readonly reserves?: readonly { readonly collection: string; readonly path: Path; readonly size: number }[];
   /** With `roles`, all that outlast a token. Otherwise those that `onCreate` and `onWrite` take, and `knownClaims`. */
   readonly claims: Json;
   /** Given if the schema has shared resolvers, and the user has no cookie. */

@@ -3,6 +3,7 @@ import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { nothing } from '../access/judgement.ts';
 import type { Principal } from '../access/principal.ts';
+import { reservableKeys } from '../access/reserving.ts';
 import type { Rights } from '../access/rights.ts';
 import { isGranted } from '../access/rule-list.ts';
 import { invariant } from '../common/invariant.ts';
@@ -12,6 +13,7 @@ import { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { type Condition, collectionsBehindSome, noRules } from '../definitions/rules.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import { partsOf as partsOfSequence } from '../resolvers/constraints/sequences.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
 import { shared } from '../resolvers/sync/shared-json.ts';
 import { hasSharedResolvers, isCustomField } from './extension.ts';
@@ -44,6 +46,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
   const { principal, rights } = options;
   const { members, claims, hash } = sharedPart(options);
   const unreadable = members.collections.map(({ name }) => name).filter((name) => rights.visible(name) === nothing);
+  const reserves = members.collections.flatMap(({ name }) => reservesIn(name, options));
   const own = {
     subject: principal.subject ?? null,
     isAdmin: principal.isAdmin,
@@ -52,8 +55,15 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     ...(options.definitions.history && { canUndo: true as const }),
     ...(!options.definitions.api.maskErrors && { showsErrors: true as const }),
     ...(unreadable.length > 0 && { unreadable }),
+    ...(reserves.length > 0 && { reserves }),
   };
   return { manifest: { ...members, ...own }, hash: sha256Hex(hash + JSON.stringify(own)).slice(0, 32) };
+}
+
+function reservesIn(collection: string, { definitions, principal, rights }: ManifestOptions) {
+  const definition = definitions.get(collection);
+  const keys = definition ? reservableKeys(definition, principal, rights) : [];
+  return keys.map((key) => ({ collection, path: partsOfSequence(key).path, size: key.reserve ?? 0 }));
 }
 
 function sharedPart(options: ManifestOptions): SharedPart {

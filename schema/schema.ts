@@ -44,6 +44,7 @@ import { addPage } from './types/page.ts';
 import { addPresence } from './types/presence.ts';
 import { addRefusedWrites } from './types/refused-writes.ts';
 import { addReplica } from './types/replica.ts';
+import { addReserve } from './types/reserve.ts';
 import { addScalars } from './types/scalars.ts';
 import { addTransaction } from './types/transaction.ts';
 import { addUndo } from './types/undo.ts';
@@ -126,6 +127,7 @@ const schemaOf = (builder: Builder, names: ApiNames) => builder.toSchema({ sortS
 function addGenerated(builder: Builder, definitions: Definitions, names: ApiNames): void {
   const [builtIn, typed] = [builtInView(builder, names), collectionsView(builder, names)];
   addGeneric(builtIn, names);
+  addReserve(builtIn, definitions);
   const types = new SharedTypes(typed, builtIn, definitions.collections, names);
   for (const definition of definitions.collections) addCollection(typed, definition, definitions, types);
   if (definitions.federation) addFederation(typed, definitions, types);

@@ -1,6 +1,7 @@
 /** V78. Calls the app's own code, which may throw anything, and may catch what the engine throws through its tools. */
 import { hiddenMessage, TidelineError } from '../../common/errors.ts';
 import { canDivide } from '../../replica/query/text/words.ts';
+import type { SharedReader } from '../../resolvers/shared-context.ts';
 import { isPlainError } from '../../resolvers/typed/plain-errors.ts';
 import type { ResolverQuery } from '../../resolvers/typed/resolver-writer.ts';
 import { type readTools, settledValue } from '../../resolvers/typed/shared-tools.ts';
@@ -9,6 +10,7 @@ import type { Hole } from './execution.ts';
 import { Paused } from './pace.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { WrittenRow } from './row.ts';
+import { hasGivenUnnumbered, noteUnnumbered } from './unnumbered.ts';
 import { guardedClaims } from './withheld-claims.ts';
 
 /** An error that the app throws on purpose. */
@@ -49,6 +51,11 @@ export class ResolverFailedError extends NotSyncedError {
   }
 }
 
+export const failureOf = (field: string, cause: unknown, reader: SharedReader): NotSyncedError =>
+  hasGivenUnnumbered(reader)
+    ? needsServer(`${field} of a row without its number`)
+    : new ResolverFailedError(field, cause);
+
 /** Reports each field once. An unsent row lacks the values that the server assigns, so it proves no fault. */
 export function reportFailures(holes: readonly Hole[]): void {
   const reported = new Set<string>();
@@ -71,10 +78,12 @@ export class AppCall {
   /** A resolver may return its claims, so a later call may be the one that reads them. */
   static #running: AppCall | undefined;
   readonly #api: Api;
+  readonly #reader: SharedReader;
   /** Ends the call, whatever the resolver makes of it. */
   #interruption: NotSyncedError | Paused | undefined;
 
-  constructor(api: Api) {
+  constructor(api: Api, reader: SharedReader) {
+    this.#reader = reader;
     this.#api = api;
   }
 
@@ -106,7 +115,7 @@ export class AppCall {
       guarded[name] = (collection: string, given?: ResolverQuery, options?: object) => {
         if (name !== 'fileUrl') this.#checkRead(collection, isQuery ? given?.search : undefined);
         try {
-          return tool(collection, given, options);
+          return noteUnnumbered(this.#reader, tool(collection, given, options));
         } catch (error) {
           if (error instanceof NotSyncedError || error instanceof Paused) this.#interruption = error;
           throw error;

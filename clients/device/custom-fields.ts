@@ -18,9 +18,10 @@ import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
-import { AppCall, ResolverFailedError } from './app-code.ts';
+import { AppCall, failureOf } from './app-code.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import { NotSyncedError, needsServer } from './results.ts';
+import { noteUnnumbered } from './unnumbered.ts';
 import { countAnswers } from './values/counts.ts';
 
 type Field = GraphQLField<unknown, unknown>;
@@ -83,11 +84,14 @@ function resolverOf(
   const isRequired = isNonNullType(field.type);
   return (parent, args, context) => {
     if (foreign) throw foreign;
+    noteUnnumbered(context.reader, parent);
     const value =
       property === undefined
-        ? new AppCall(api).run(name, toolsIn(context), (tools) => own?.(parent, withDoubles(args), tools))
+        ? new AppCall(api, context.reader).run(name, toolsIn(context), (tools) =>
+            own?.(parent, withDoubles(args), tools),
+          )
         : propertyOf(parent, property);
-    if (value == null && isRequired) throw new ResolverFailedError(name, 'a non-null field has no value');
+    if (value == null && isRequired) throw failureOf(name, 'a non-null field has no value', context.reader);
     return value;
   };
 }

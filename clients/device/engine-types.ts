@@ -4,6 +4,7 @@ import type { DocumentNode, FormattedExecutionResult } from 'graphql';
 import type { ShownEffects } from '../../access/shown-effects.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { NamedRows } from '../../resolvers/device-operation.ts';
+import type { ReservedNumbers } from '../../resolvers/reserved-numbers.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import type { KeptValue, ServerValues } from './values/server-values.ts';
@@ -65,6 +66,7 @@ export interface QueuedOperation extends LocalRequest {
   readonly basedOn?: string | undefined;
   readonly matched?: Matched | undefined;
   readonly rows?: NamedRows | undefined;
+  readonly numbers?: ReservedNumbers | undefined;
   /** By id, the records of the files that it names. */
   readonly files?: Readonly<Record<string, RecordFields>> | undefined;
 }
@@ -129,11 +131,15 @@ export interface Trial {
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
   readonly rows?: NamedRows | undefined;
+  /** C29. The reserved numbers that it has given to new rows, unless it fails. */
+  readonly numbers?: ReservedNumbers | undefined;
+  /** Set if it creates a row for which it has no reserved number, although the device may hold one. */
+  readonly lacksNumbers?: true;
   /** Set if the server's run may write rows that neither the arguments nor the device's run name. */
   readonly isOpenEnded?: true;
   /** V140. What its custom mutations have done to rows. */
   readonly effects?: ShownEffects | undefined;
-  /** V24. The documents that it creates under a chosen id, each as its collection and id. */
+  /** V24. The documents that it creates under a chosen id or with a reserved number, each as its collection and id. */
   readonly creates?: readonly string[] | undefined;
 }
 

@@ -21,6 +21,7 @@ import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
 import { holeError, NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
+import { RowNumbers } from './row-numbers.ts';
 import { EffectNotes } from './shown-effects.ts';
 import type { Effect, Replaced } from './store.ts';
 import { LocalWriter } from './writer.ts';
@@ -34,6 +35,7 @@ export class MutationRun implements SharedTransaction {
   /** By the root fields that the app's own code runs. */
   readonly #custom = new Map<SelectedField, CustomMutation>();
   readonly #writer: LocalWriter;
+  readonly #numbers: RowNumbers;
   readonly #device: DeviceOperation;
   readonly #effects: EffectNotes;
   readonly #context: SharedContext;
@@ -44,7 +46,7 @@ export class MutationRun implements SharedTransaction {
   constructor(
     ground: Ground,
     plan: Plan,
-    { seed, matched, rows, writtenAt, files = {} }: QueuedOperation,
+    { seed, matched, rows, numbers, writtenAt, files = {} }: QueuedOperation,
     optimistic: OptimisticFunctions,
   ) {
     this.#plan = plan;
@@ -53,7 +55,8 @@ export class MutationRun implements SharedTransaction {
       const custom = field.resolve ? undefined : customMutation(ground.api, optimistic, field.name);
       if (custom) this.#custom.set(field, custom);
     }
-    this.#writer = new LocalWriter(ground, writtenAt);
+    this.#numbers = new RowNumbers(ground.api.manifest, numbers);
+    this.#writer = new LocalWriter(ground, writtenAt, this.#numbers);
     for (const [id, value] of Object.entries(files))
       this.#writer.writes.in(attachmentsCollection).set(id, new ConfirmedRow(attachmentsCollection, id, { value }));
     this.#effects = new EffectNotes(ground, writtenAt);
@@ -82,6 +85,7 @@ export class MutationRun implements SharedTransaction {
       ...outcome,
       ...(rows && { rows }),
       ...(effects && { effects }),
+      ...this.#numbers.report(outcome),
       ...(this.#matched.size > 0 && { matched: Object.fromEntries(this.#matched) }),
       ...(creates.length > 0 && { creates }),
       ...(this.#isOpenEnded(outcome) && { isOpenEnded: true }),
@@ -199,6 +203,7 @@ export class MutationRun implements SharedTransaction {
   #write(field: SelectedField): unknown {
     const { key, name, args, info, resolve } = field;
     this.#device.enter(key);
+    this.#numbers.isCustom = resolve === undefined;
     this.#writer.isOptimistic = this.#custom.get(field)?.isGuess ?? false;
     if (resolve === undefined) return this.#writeCustom(field);
     const written = resolve(undefined, args, this.#context, info);
@@ -211,7 +216,7 @@ export class MutationRun implements SharedTransaction {
     this.#effects.enter(field.key, writer.isOptimistic);
     const resolve = (tools: object) => this.#custom.get(field)?.resolve(undefined, withDoubles(field.args), tools);
     const run = this.#device.seeding((_: SharedWriter, newId) =>
-      new AppCall(this.#api).run(`Mutation.${field.name}`, writeTools(this.#context, writer, newId), resolve),
+      new AppCall(this.#api, writer).run(`Mutation.${field.name}`, writeTools(this.#context, writer, newId), resolve),
     );
     try {
       return writer.atomically(() => run(writer, noOtherId));

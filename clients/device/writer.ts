@@ -26,6 +26,7 @@ import { type Ground, hasId, LocalReader } from './reader.ts';
 import type { IdRead } from './reads.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { isGenerated, isProvisional, localWriter, type Row, type Slot, WrittenRow } from './row.ts';
+import type { RowNumbers } from './row-numbers.ts';
 import { ShownRowNotes } from './shown-rows.ts';
 import type { Replaced } from './store.ts';
 
@@ -34,7 +35,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   readonly writes: ByDocument<Slot>;
   /** The keypaths whose values it replaces or removes, without those that the server sets. */
   readonly replaced: Replaced[] = [];
-  /** V24. The documents that it creates under a chosen id. */
+  /** V24. The documents that it creates under a chosen id, or with a reserved number. */
   readonly created: IdRead[] = [];
   readonly shownRows = new ShownRowNotes(({ collection, id }) => Boolean(this.slot(collection, id)));
   /** Whether it has come to a removal in a collection that has dependents. */
@@ -46,13 +47,15 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   readonly #upserted = new ByDocument<true>();
   readonly #undos: (() => void)[] = [];
   readonly #checks: (() => void)[] = [];
+  readonly #numbers: RowNumbers;
 
   /** @param writtenAt in milliseconds since 1970 */
-  constructor(ground: Ground, writtenAt: number) {
+  constructor(ground: Ground, writtenAt: number, numbers: RowNumbers) {
     const version = new Layer(ground.version);
     super({ ...ground, version });
     this.writes = version.writes;
     this.time = timeAt(writtenAt);
+    this.#numbers = numbers;
   }
 
   override get(collection: string, id: string): Row | undefined {
@@ -98,6 +101,9 @@ export class LocalWriter extends LocalReader implements SharedWriter {
         const completed = completion?.values.fields(fields, effect, before) ?? fields;
         for (const path of discarded) draft.update({ kind: 'remove', path }, isCounter);
         draft.upsert(completed, strategy, isCounter, undefined, defaults);
+        // Later mutations may find the row by its number, which names another document if this creation is refused.
+        if (before === undefined && this.#numbers.give({ collection, id }, draft))
+          this.created.push({ collection, id });
       });
     } catch (error) {
       // The document may exist, and have what the write lacks.

@@ -21,3 +21,19 @@ export const deciderLimits = {
   /** Requests or answers in one transaction: far fewer documents than a hub takes. */
   batchRecords: 500,
 } as const;
+
+/** The numbers that devices hold in advance, by `sequence({ reserve })`. */
+export const reserveLimits = {
+  /** The greatest `reserve`. Each refill looks up all numbers of its block in the index: a few milliseconds. */
+  blockNumbers: 1_000,
+  /** Blocks of one user in one sequence. Each cleared storage and each private window leaves one behind. */
+  blocksPerUser: 32,
+  /** How long a block stays with its device at least, after that has last connected. */
+  keptMilliseconds: 7 * 86_400_000,
+  /** A request that changes no number notes its time only this often. */
+  renewalMilliseconds: 86_400_000,
+  /** Numbers that a block remembers after a spoke has used them, so that the mutation can be sent again. */
+  lentNumbers: 100,
+  /** Reserved numbers in one mutation. Its further documents get their numbers from the server. */
+  operationNumbers: 1_000,
+} as const;

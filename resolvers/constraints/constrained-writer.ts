@@ -2,10 +2,11 @@
  * The writer beneath the access rules, in a site with unique keys. Every write passes it, also one that follows from a
  * removal, and it sees the documents that the principal does not.
  */
+import { invariant } from '../../common/invariant.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { memberAt } from '../../definitions/required.ts';
-import { haveUniqueKeys } from '../../definitions/unique-keys.ts';
+import { haveUniqueKeys, type UniqueKey } from '../../definitions/unique-keys.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { DocumentWriter, Requests, WholeWriter } from '../../replica/transaction.ts';
@@ -13,24 +14,53 @@ import type { Path } from '../../replica/values/keypath.ts';
 import { Constraints } from './constraints.ts';
 import type { OwnSite } from './key-requests.ts';
 import { Answers } from './linked-keys.ts';
+import type { BlockHolder, NumberingDevice } from './reservations.ts';
 import { changedFields, changingOperations } from './unchanged-values.ts';
 
-/** @returns what makes the requests of a transaction keep the unique keys of the definitions */
-export function constraining(definitions: Definitions, site: OwnSite): (requests: Requests) => Requests {
+/** By the writers that `constraining` has made. */
+const constraintsOf = new WeakMap<DocumentWriter, Constraints>();
+
+/** Makes the requests of a transaction keep the unique keys. @param device is the same in all calls for a transaction */
+export type Constrain = (requests: Requests, device?: NumberingDevice) => Requests;
+
+export function constraining(definitions: Definitions, site: OwnSite): Constrain {
   if (!haveUniqueKeys(definitions.collections)) return (requests) => requests;
-  return memoized((requests: Requests): Requests => {
-    const { name } = site;
-    const linking = name === undefined ? undefined : { site, name, answers: new Answers() };
-    // All requests of a run get the same writer.
-    const over = memoized((writer: DocumentWriter) =>
-      constrainedWriter(writer, new Constraints(writer, definitions, linking)),
-    );
-    return {
-      requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
-      requestMany: (collection, filterIn, run) =>
-        requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
-    };
+  const made = new WeakMap<Requests, Requests>();
+  return (requests, device) => {
+    const constrained = made.get(requests) ?? constrainedRequests(requests, definitions, site, device);
+    made.set(requests, constrained);
+    return constrained;
+  };
+}
+
+function constrainedRequests(
+  requests: Requests,
+  definitions: Definitions,
+  site: OwnSite,
+  device: NumberingDevice | undefined,
+): Requests {
+  const { name } = site;
+  const linking = name === undefined ? undefined : { site, name, answers: new Answers() };
+  const reserving = { site, device, hasCaughtUp: false };
+  // All requests of a run get the same writer.
+  const over = memoized((writer: DocumentWriter) => {
+    const constraints = new Constraints(writer, definitions, linking, reserving);
+    const constrained = constrainedWriter(writer, constraints);
+    constraintsOf.set(constrained, constraints);
+    return constrained;
   });
+  return {
+    requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
+    requestMany: (collection, filterIn, run) =>
+      requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
+  };
+}
+
+/** C28. @param writer that of a constrained request @returns the unused numbers of the block */
+export function fillBlock(writer: DocumentWriter, key: UniqueKey, holder: BlockHolder): readonly number[] {
+  const constraints = constraintsOf.get(writer);
+  invariant(constraints !== undefined, 'a site with a sequence constrains all its requests');
+  return constraints.fill(key, holder);
 }
 
 const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): WholeWriter => ({

@@ -17,6 +17,7 @@ import { checkFree, claim, type Holding, release } from './claims.ts';
 import { checkUndisputed } from './disputed-values.ts';
 import { heldValues, isAssigned } from './key-values.ts';
 import { LinkedKeys, type Linking } from './linked-keys.ts';
+import { type BlockHolder, Reservations, type Reserving } from './reservations.ts';
 import { RunIndexes } from './run-indexes.ts';
 import { partsOf } from './sequences.ts';
 
@@ -40,11 +41,19 @@ export class Constraints {
   readonly #indexes: RunIndexes;
   /** Undefined in a site without links. */
   readonly #linked: LinkedKeys | undefined;
+  readonly #reservations: Reservations;
+  #willSettle = false;
   explain: Undoing['explain'] | undefined;
 
-  constructor(writer: DocumentWriter, definitions: Pick<Definitions, 'get'>, linking: Linking | undefined) {
+  constructor(
+    writer: DocumentWriter,
+    definitions: Pick<Definitions, 'get'>,
+    linking: Linking | undefined,
+    reserving: Reserving,
+  ) {
     this.#indexes = new RunIndexes(writer);
     this.#linked = linking && new LinkedKeys(writer, this.#indexes, linking);
+    this.#reservations = new Reservations(writer, this.#indexes, this.#linked, reserving);
     this.#writer = writer;
     this.#definitions = definitions;
   }
@@ -79,6 +88,12 @@ export class Constraints {
     for (const key of this.keysOf(before.collection) ?? []) this.#note(key, before.id, before);
   }
 
+  /** @see Reservations.fill */
+  fill(key: UniqueKey, holder: BlockHolder): readonly number[] {
+    this.#settleAtEnd();
+    return this.#reservations.fill(key, holder);
+  }
+
   /** A document takes a number when it enters a sequence: it is new, or has other values in `per`. */
   #numbered(
     key: UniqueKey,
@@ -98,17 +113,23 @@ export class Constraints {
       return after;
     }
     if (equalValues(per, heldValues(perFields, before))) return after;
-    const value = this.#linked ? this.#linked.take(key, per, after.id) : sequence().take();
+    const reserved = this.#reservations.numberFor(key, after.id);
+    const value = reserved ?? this.#linked?.take(key, per, after.id) ?? sequence().take();
     const set = { kind: 'set', path, value, as: undefined } as const;
     return this.#writer.asOfNow(() => this.#writer.update(after.collection, after.id, [set], () => false));
   }
 
   #note(key: UniqueKey, id: string, before: StoredDocument | undefined): Written {
-    if (this.#written.size === 0) this.#writer.atEnd(() => this.#settle());
+    this.#settleAtEnd();
     const byId = this.#written.get(key) ?? new Map<string, Written>();
     const written = byId.get(id) ?? { key, id, before, isGiven: false };
     this.#written.set(key, byId.set(id, written));
     return written;
+  }
+
+  #settleAtEnd(): void {
+    if (!this.#willSettle) this.#writer.atEnd(() => this.#settle());
+    this.#willSettle = true;
   }
 
   /** Claims come first: a transaction cannot remove a document and then write it. @throws {NotUniqueError} */
@@ -122,6 +143,7 @@ export class Constraints {
       throw error instanceof NotUniqueError && this.explain ? this.explain(error) : error;
     }
     yield* each(freed, (holding) => release(this.#writer, holding), checkedAtOnce);
+    this.#reservations.settle();
     this.#linked?.end();
   }
 

@@ -1,6 +1,7 @@
 /** S42, S43. The decider answers the requests of other sites, in transactions that compete with its own writes. */
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
+import { carryOut } from './blocks.ts';
 import { claim, claimants, isHeld } from './claims.ts';
 import { deciderOf, idOfKey, isDecider, putRecord, type Read, requiring, tagsOf } from './deciders.ts';
 import { answersCollection, answerTo, isReserved, type KeyRequest, requestsCollection } from './key-requests.ts';
@@ -25,11 +26,14 @@ export function* answerAll(writer: DocumentWriter, site: string, requests: reado
   for (const request of requests) {
     yield;
     if (!isDue(read, site, request)) continue;
-    const { id, from, key, values, count } = request;
+    const { id, from, key, values, count, order } = request;
     const about = { request: id, from, key: idOfKey(key), tags: tagsOf(key, values) };
     const answer = (name: string, isGranted: boolean, first = 0) =>
       putRecord(writer, answersCollection, name, { ...about, isGranted, first });
-    if (count > 0) {
+    if (order) {
+      const numbers = carryOut({ writer, indexes, isShared: true, isRemote: true }, key, order);
+      putRecord(writer, answersCollection, id, { ...about, isGranted: true, first: 0, numbers });
+    } else if (count > 0) {
       const first = indexes.sequence(key, values, true).grant(count);
       raiseLastNumber(writer, key, values, first + count - 1);
       answer(id, true, first);

@@ -7,7 +7,13 @@ import { idOfValues, type KeyValues } from './key-values.ts';
 export const requestsCollection = '__keyRequests';
 export const answersCollection = '__keyAnswers';
 
-/** Asks for the values of a key, or for the next numbers of a sequence. */
+/** C28. Concerns the block of one device. `owner` is a hash of its user and the sequence. */
+export type BlockOrder = { readonly owner: string; readonly holder: string } & (
+  | { readonly kind: 'fill' }
+  | { readonly kind: 'spend'; readonly uses: readonly (readonly [number: number, id: string])[] }
+);
+
+/** Asks for the values of a key, for the next numbers of a sequence, or for a change of a block. */
 export interface KeyRequest {
   readonly key: UniqueKey;
   /** With `count`: those of `per`. */
@@ -16,6 +22,8 @@ export interface KeyRequest {
   readonly count: number;
   /** The document that gets the values, and then those that lose them in the same transaction. */
   readonly holders: readonly string[];
+  /** Such a request has neither values nor a count, so a decider of an older release leaves it unanswered. */
+  readonly order?: BlockOrder | undefined;
 }
 
 export interface KeyAnswer {
@@ -24,6 +32,8 @@ export interface KeyAnswer {
   readonly isGranted: boolean;
   /** The first of the numbers. */
   readonly first: number;
+  /** The result of an order. */
+  readonly numbers: readonly number[];
 }
 
 /** What a run of a transaction lacks. */
@@ -39,6 +49,8 @@ export interface OwnSite {
   /** Undefined if it is neither hub nor spoke. */
   readonly name: string | undefined;
   errandFor(wanted: Wanted): Errand;
+  /** Reads the log to its end, and then calls `done`. It fails at a replica that is cut off. */
+  catchUp(done: () => void): Errand;
 }
 
 /** A grant of values is named by the values, so that a rival finds it. Other answers are named by their request. */
@@ -46,7 +58,8 @@ export function answerTo(read: Read, request: string, { key, values }: KeyReques
   const stored = read(answersCollection, request) ?? read(answersCollection, idOfValues(key, values));
   const answer = stored && recordIn(stored);
   if (answer?.request !== request || !Number.isInteger(answer.first)) return undefined;
-  return { request, isGranted: answer.isGranted === true, first: Number(answer.first) };
+  const numbers = Array.isArray(answer.numbers) ? answer.numbers.map(Number) : [];
+  return { request, isGranted: answer.isGranted === true, first: Number(answer.first), numbers };
 }
 
 /** S43. A grant holds for as long as its request exists. */

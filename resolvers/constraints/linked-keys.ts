@@ -9,6 +9,7 @@ import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Holding } from './claims.ts';
 import { type Decider, deciderOf, idOfKey, isDecider, requiring, tagsOf } from './deciders.ts';
 import {
+  type BlockOrder,
   isReserved,
   type KeyAnswer,
   type KeyRequest,
@@ -20,12 +21,20 @@ import { idOfValues, type KeyValues } from './key-values.ts';
 import type { RunIndexes } from './run-indexes.ts';
 import { checkNumber } from './sequences.ts';
 
+const idOfOrder = (key: UniqueKey, order: BlockOrder): string => idOfValues(key, [order]);
+
 /** What deciders have answered to one transaction, by the id of the values. It outlasts the runs. */
 export class Answers {
   readonly values = new Map<string, KeyAnswer>();
   readonly numbers = new Map<string, readonly number[]>();
+  /** By `idOfOrder`. */
+  readonly orders = new Map<string, readonly number[]>();
 
-  add({ key, values, count }: KeyRequest, answer: KeyAnswer): void {
+  add({ key, values, count, order }: KeyRequest, answer: KeyAnswer): void {
+    if (order) {
+      this.orders.set(idOfOrder(key, order), answer.numbers);
+      return;
+    }
     const id = idOfValues(key, values);
     const granted = Array.from({ length: count }, (_, index) => answer.first + index);
     if (count === 0) this.values.set(id, answer);
@@ -72,6 +81,23 @@ export class LinkedKeys {
       this.#numbers.set(sequence, { key, values: per, count, holders: [], decider: decider.site });
     }
     return this.#indexes.sequence(key, per, decider !== undefined).take();
+  }
+
+  /**
+   * C30. Leaves an order to the site that decides the sequence.
+   * @param here carries it out at this site @returns undefined while another site has yet to answer
+   */
+  order(
+    key: UniqueKey,
+    order: BlockOrder,
+    here: (isShared: boolean) => readonly number[],
+  ): readonly number[] | undefined {
+    const decider = this.#deciderOf(key, []);
+    if (decider === undefined || isDecider(decider, this.#linking.name)) return here(decider !== undefined);
+    const id = idOfOrder(key, order);
+    const answer = this.#linking.answers.orders.get(id);
+    if (!answer) this.#numbers.set(id, { key, values: [], count: 0, holders: [], order, decider: decider.site });
+    return answer;
   }
 
   /** S23. @throws {ForbiddenError} the hub appoints no decider of the key, and this spoke lacks some rivals */

@@ -13,7 +13,7 @@ import { idOfValues, type KeyValues } from './key-values.ts';
 const sequencesCollection = '__sequences';
 
 /** A sequence is shown as GraphQL's `Int`. */
-const greatestNumber = 2 ** 31 - 1;
+export const greatestNumber = 2 ** 31 - 1;
 
 /** The key of a sequence has the fields of `per`, then the number. */
 export function partsOf({ fields }: UniqueKey) {

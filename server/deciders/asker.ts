@@ -7,6 +7,7 @@ import type { Timers } from '../../replica/environment/timers.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Errand } from '../../replica/transaction.ts';
+import { blocksCollection } from '../../resolvers/constraints/blocks.ts';
 import { hubSite, idOfKey, putRecord, type Read, recordIn, tagsOf } from '../../resolvers/constraints/deciders.ts';
 import {
   answersCollection,
@@ -54,9 +55,9 @@ export class Asker implements OwnSite {
         await this.#awaitLink(timers, from, request);
       const at = Math.floor(timers.now());
       sent = requests.map((request) => ({ ...request, id: this.#nextId(at) }));
-      await writeEach(replica, sent, (writer, { id, key, values, count, holders }) => {
+      await writeEach(replica, sent, (writer, { id, key, values, count, holders, order }) => {
         const fields = { from, at, key: idOfKey(key), tags: tagsOf(key, values), values, count, holders };
-        putRecord(writer, requestsCollection, id, fields);
+        putRecord(writer, requestsCollection, id, order ? { ...fields, order } : fields);
       });
       for (const request of sent) answered(request, await this.#awaitAnswer(timers, from, request));
       for (const values of reserved) await this.#awaitRelease(timers, values);
@@ -65,6 +66,19 @@ export class Asker implements OwnSite {
     const end = () =>
       void writeEach(replica, sent, (writer, { id }) => writer.remove(requestsCollection, id)).catch(() => {});
     return { run, end };
+  }
+
+  /** A conditional write is answered only once the replica has applied the log up to it. */
+  catchUp(done: () => void): Errand {
+    const replica = this.#replica;
+    const run = async (timers: Timers) => {
+      await writeEach(replica, ['barrier'], (writer, id) => {
+        writer.require(blocksCollection, id);
+        putRecord(writer, blocksCollection, id, { at: Math.floor(timers.now()) });
+      });
+      done();
+    };
+    return { run, end() {} };
   }
 
   /** A request that waited out a cut in a backlog could use up a number. */

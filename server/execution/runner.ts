@@ -11,7 +11,7 @@ import { type MaybePromise, mapped, type Turns } from '../../replica/environment
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Requests } from '../../replica/transaction.ts';
-import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
+import { type Constrain, constraining } from '../../resolvers/constraints/constrained-writer.ts';
 import type { Context, SubscriptionRoom } from '../../resolvers/context.ts';
 import type { Inspection } from '../../resolvers/inspection.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
@@ -74,7 +74,7 @@ const errorsAtOnce = 64;
 
 export class Runner {
   readonly #options: RunnerOptions;
-  readonly #constrained: (requests: Requests) => Requests;
+  readonly #constrained: Constrain;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
@@ -111,7 +111,7 @@ export class Runner {
       memory: new RequestMemory(),
       transaction:
         transaction &&
-        new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched, trace),
+        new GuardedTransaction(this.#constrained(transaction, device), rights, principal.subject, touched, trace),
       device,
       resultSeal: transaction && resultSealOf(request),
       mustRemove: request.mustRemove || device !== undefined,

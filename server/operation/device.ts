@@ -13,6 +13,7 @@ import { soughtCollections } from '../../definitions/rule-reach.ts';
 import { DeviceOperation, type NamedRows } from '../../resolvers/device-operation.ts';
 import { EffectCheck } from '../../resolvers/effect-check.ts';
 import { checkedEffects } from './device-effects.ts';
+import { checkedNumbers } from './device-numbers.ts';
 import type { OperationRequest } from './request.ts';
 
 export const isFromDevice = (request: unknown): boolean => Object(request).extensions?.device?.seed !== undefined;
@@ -52,7 +53,13 @@ export function deviceOperationOf(
   { rightsOf, definitions, logger }: Site,
 ): DeviceOperation | undefined {
   if (!isFromDevice(request)) return undefined;
-  const { seed, matched = {}, rows, effects }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
+  const {
+    seed,
+    matched = {},
+    rows,
+    effects,
+    numbers,
+  }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
   const most = operationLimits.clientNameCharacters;
   if (typeof seed !== 'string' || seed === '' || seed.length > most)
     throw new BadUserInputError('extensions.device.seed', `must be a string of 1 to ${most} characters`);
@@ -77,6 +84,7 @@ export function deviceOperationOf(
     seed,
     matched,
     rows,
+    numbers: numbers === undefined ? undefined : checkedNumbers(numbers),
     subject: principal.subject,
     rights,
     doubts,

@@ -1,7 +1,8 @@
 /** S42 to S45. The jobs by which a site answers for the keys that it decides. Several replicas may run them at once. */
 import { TidelineError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
-import { deciderLimits } from '../../common/limits/unique-values.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
+import { deciderLimits, reserveLimits } from '../../common/limits/unique-values.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
@@ -21,7 +22,7 @@ import {
   requiring,
 } from '../../resolvers/constraints/deciders.ts';
 import { answerAll, isDue, type StoredRequest } from '../../resolvers/constraints/grants.ts';
-import { answersCollection, requestsCollection } from '../../resolvers/constraints/key-requests.ts';
+import { answersCollection, type BlockOrder, requestsCollection } from '../../resolvers/constraints/key-requests.ts';
 import { heldValues, idOfValues, type KeyValues } from '../../resolvers/constraints/key-values.ts';
 import { raiseLastNumber } from '../../resolvers/constraints/last-numbers.ts';
 import { partsIn, takeReleases } from '../deciders/appointments.ts';
@@ -126,16 +127,31 @@ function* workAt({ replica, timers, site }: Deciding, keys: Keys) {
 
 /** Undefined if this site does not know the key, or the request does not fit it. */
 function requestIn(stored: StoredDocument, keys: Keys): StoredRequest | undefined {
-  const { key: name, from, values, count, holders } = recordIn(stored);
+  const { key: name, from, values, count, holders, order } = recordIn(stored);
   const key = keys.get(name);
   if (!key || typeof from !== 'string' || !Array.isArray(values) || !Array.isArray(holders)) return undefined;
   if (typeof count !== 'number' || !Number.isInteger(count) || count > documentLimits.transactionDocuments)
     return undefined;
+  if (order !== undefined) {
+    const hasBlocks = key.isSequence && key.fields.length === 1;
+    return hasBlocks && isOrder(order) ? { id: stored.id, from, key, values: [], count: 0, holders, order } : undefined;
+  }
   const fits =
     count > 0
       ? key.isSequence && values.length === key.fields.length - 1
       : values.length === key.fields.length && (!key.isSequence || Number.isInteger(values.at(-1)));
   return fits ? { id: stored.id, from, key, values, count, holders } : undefined;
+}
+
+const isUse = (use: unknown): boolean => Array.isArray(use) && Number.isInteger(use[0]) && typeof use[1] === 'string';
+
+function isOrder(order: unknown): order is BlockOrder {
+  const { kind, owner, holder, uses }: Readonly<Record<string, unknown>> = Object(order);
+  const areNames = [owner, holder].every(
+    (name) => typeof name === 'string' && name !== '' && name.length <= operationLimits.clientNameCharacters,
+  );
+  const areUses = Array.isArray(uses) && uses.length <= reserveLimits.operationNumbers && uses.every(isUse);
+  return areNames && (kind === 'fill' || (kind === 'spend' && areUses));
 }
 
 /** Only the decider removes an answer, as only it may write the next grant under the same id. */

@@ -73,7 +73,13 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
   const isUnseen = (row: string) => call.replaced !== undefined || !seen.unsynced.has(row);
   const absent = call.basedOn === undefined ? trial.rows?.absent.filter(isUnseen) : [];
   const rows = trial.rows && { ...trial.rows, absent: absent ?? [] };
-  const device = { seed, matched: trial.matched, rows, effects: trial.effects };
+  const device = {
+    seed,
+    matched: trial.matched,
+    rows,
+    effects: trial.effects,
+    ...(trial.numbers && { numbers: trial.numbers }),
+  };
   const write = queue.writeOf(
     { ...body, extensions: { ...body.extensions, device } },
     { ...seen.basis, writtenAt: moment.date, moment, awaitedUntil },

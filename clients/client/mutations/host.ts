@@ -12,6 +12,7 @@ import type { DeviceStore } from '../rows/device-store.ts';
 import type { ShownState } from '../rows/shown-state.ts';
 import type { SeenState } from '../seen/seen-state.ts';
 import type { StorageState } from '../storage/transitions.ts';
+import type { HeldNumbers } from './held-numbers.ts';
 
 export interface MutationsOptions {
   readonly link: OnlineLink;
@@ -51,6 +52,8 @@ export interface MutationDevice {
     readonly hasUnsentFiles: boolean;
     readonly present: { readonly files: SessionFiles } | undefined;
     get(): Promise<{ readonly files: SessionFiles }>;
+    /** @returns undefined if that code does not load soon */
+    heldNumbers(): Promise<Pick<HeldNumbers, 'attempt'> | undefined>;
     /** @returns undefined if the request names no file */
     filesFor(body: object): Promise<SessionFiles | undefined>;
   };

@@ -201,7 +201,12 @@ export class Mutation {
     }
     if (trial.holes) warnings.mutationTried(request, trial.holes);
     // What arrives during a probe is not what the user has acted on, so the tokens are taken now.
-    this.#draft = { operation, trial, moment, seen: seenBy(this.#call, trial, session) };
+    this.#draft = {
+      operation: { ...operation, numbers: trial.numbers },
+      trial,
+      moment,
+      seen: seenBy(this.#call, trial, session),
+    };
     if (trial.result.errors === undefined) return { kind: 'tried', route: 'queue' };
     return trial.kind === 'answered' ? this.#failedOnDevice() : { kind: 'tried', route: 'queueIfOnline' };
   }

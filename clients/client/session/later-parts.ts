@@ -1,7 +1,9 @@
 /** The parts of a session that come with the second chunk, and what stands in for them until then (V98). */
+import { ignore } from '../../../common/ignore.ts';
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
 import { RequestError, raise, temporaryErrors } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
+import { timeoutSignal } from '../../connection/signals.ts';
 import { isJudged } from '../../outbox/outbox-write.ts';
 import type { SessionFiles } from '../files/session-files.ts';
 import { fileIdsOf } from '../queue/operation-queue.ts';
@@ -65,6 +67,13 @@ export class LaterParts {
   /** @returns undefined if the session has ended first @throws {RequestError} */
   unlessEnded(): Promise<Parts | undefined> {
     return this.get().catch((error: unknown) => (this.#session.signal.aborted ? undefined : raise(error)));
+  }
+
+  /** A mutation can do without reserved numbers, so it does not wait long for a download. */
+  async heldNumbers(): Promise<Parts['numbers'] | undefined> {
+    const givenUp = this.#session.until(() => this.present !== undefined, timeoutSignal(3_000));
+    await Promise.race([this.get().catch(ignore), givenUp]);
+    return this.present?.numbers;
   }
 
   /** @returns undefined if the request names no file @throws {RequestError} */

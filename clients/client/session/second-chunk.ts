@@ -15,10 +15,12 @@ import { awaitDeclared, evictedRow } from '../auto-sync/offline-calls.ts';
 import { SessionFiles } from '../files/session-files.ts';
 import { LostList } from '../lost/lost-list.ts';
 import { applyKeepingSuspects } from '../lost/suspects.ts';
+import { HeldNumbers } from '../mutations/held-numbers.ts';
 import { Inclusions } from '../queue/inclusions.ts';
 import { catchUpAsLeader } from '../rows/leader-catch-up.ts';
 import type { OpenReader } from '../rows/open-reader.ts';
 import { startSyncTimers } from '../rows/sync-timers.ts';
+import { partOf } from '../storage/user-storage.ts';
 import type { Absence } from '../users/absence.ts';
 import { reportUnsentOf } from '../users/ended-session.ts';
 import { HandBack } from '../users/hand-back.ts';
@@ -50,6 +52,7 @@ export interface PartsOptions {
 export interface Parts {
   readonly files: SessionFiles;
   readonly lost: LostList;
+  readonly numbers: HeldNumbers;
   /** Undefined in a session without a token. */
   readonly handBack: HandBack | undefined;
   /** Undefined without `autoSync`. */
@@ -77,6 +80,7 @@ export async function openParts(session: Session, options: PartsOptions): Promis
   const parts: Parts = {
     files,
     lost,
+    numbers: new HeldNumbers(session, partOf(storage, session.user), device),
     handBack,
     derivation,
     async evict(collection, id) {
@@ -108,6 +112,7 @@ async function syncOnce(
   // New values may name rows that have yet to load, and are stored only then.
   if (await upkeep?.refreshUnmounted()) await parts.derivation?.settled();
   await lost.settled();
+  await parts.numbers.settled();
   if (!files.userFiles.isIdle) {
     await files.idle();
     return false;
