@@ -9,6 +9,8 @@ export interface Version {
   rows(collection: string): Rows;
   /** The row as the server has sent it. */
   confirmed(collection: string, id: string): Slot;
+  /** The ids of the rows that unconfirmed operations have written or removed. An id may come twice. */
+  writtenIds(collection: string): Iterable<string>;
 }
 
 export class Layer implements Version {
@@ -26,6 +28,11 @@ export class Layer implements Version {
 
   confirmed(collection: string, id: string): Slot {
     return this.#base.confirmed(collection, id);
+  }
+
+  *writtenIds(collection: string): Iterable<string> {
+    yield* this.#base.writtenIds(collection);
+    yield* this.writes.in(collection).keys();
   }
 
   put(writes: ByDocument<Slot>): void {

@@ -3,7 +3,7 @@ import type { AttachmentAccess } from '../../access/attachments.ts';
 import { checkQuery } from '../../access/sight.ts';
 import { atOnce, done, type Steps } from '../../replica/environment/turns.ts';
 import { idPath } from '../../replica/query/filters/fields.ts';
-import type { Filter } from '../../replica/query/filters/filter.ts';
+import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
 import { cutOf, type Page, type PageCut, type PageRequest } from '../../replica/query/pages/page-request.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Path } from '../../replica/values/keypath.ts';
@@ -153,6 +153,20 @@ export class LocalReader implements SharedReader, Evidence {
   /** The matches that the device has, by id. */
   present(collection: string, filter: Filter | undefined): readonly Row[] {
     return this.view(collection, SortedView, filter, []).all();
+  }
+
+  /** V161. A confirmed row still holds its unique values at the server, whatever the outbox has done to it. */
+  holders(collection: string, filter: Filter): readonly Row[] {
+    const { version } = this.ground;
+    const isMatch = compileFilter(filter);
+    const rows = [...this.present(collection, filter)];
+    for (const id of version.writtenIds(collection)) {
+      const confirmed = version.confirmed(collection, id);
+      if (confirmed && isMatch(confirmed)) rows.push(confirmed);
+    }
+    // The proof ends when one of them leaves the device, and an operation that relies on one keeps it there (V71).
+    for (const { id } of rows) this.reads.ids.push({ collection, id });
+    return rows;
   }
 
   view<Kind extends View, Detail>(

@@ -54,6 +54,10 @@ export class Store implements Version {
     return beneath.has(id) ? beneath.get(id) : this.rows(collection).get(id);
   }
 
+  writtenIds(collection: string): Iterable<string> {
+    return this.#beneath.in(collection).keys();
+  }
+
   /** @param isAllStale whether the scopes have changed @returns the changes of the shown rows */
   update({ rows = [], operations }: EngineUpdate, isAllStale: boolean): Changes {
     const [shown, dirty] = [new Changes(), new Changes()];
