@@ -1,6 +1,6 @@
 /**
- * The device client turns the files in a mutation's variables into ids. The scalar `File`, and an app's own scalar, take
- * no ids. So a mutation with such a variable goes straight to the server, as a GraphQL multipart request.
+ * The device client turns the files in a mutation's variables into ids. The scalar `File` takes no id, and an app's
+ * own scalar may not. Such a mutation goes straight to the server, as a GraphQL multipart request.
  */
 import { print } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
@@ -29,11 +29,9 @@ function needsForm(document: Request['document'], uploads: readonly Upload[]): b
   return text.includes('uploadAttachment') && uploads.some(({ path }) => names.includes(String(path[0])));
 }
 
-/** Whether the server has refused the id in place of a file, before it ran anything. */
-const refusesIds = ({ errors = [], extensions }: Result, uploads: readonly Upload[]): boolean =>
-  extensions.source === 'server' &&
-  extensions.id === undefined &&
-  errors.some(({ message }) => uploads.some(({ path }) => message.startsWith(`Variable "$${path[0]}"`)));
+/** Whether the server has run nothing, because it refuses a part of the document, such as a variable with an id. */
+const isInvalid = ({ data, errors = [], extensions }: Result): boolean =>
+  extensions.source === 'server' && data === undefined && errors.some(({ locations, path }) => locations && !path);
 
 /** The device client, or a source that can go around it if the variables have files. */
 export function sourceFor(client: OperationClient, variables: Variables): Source {
@@ -44,7 +42,7 @@ export function sourceFor(client: OperationClient, variables: Variables): Source
     watch: client.watch,
     async execute(document, _, options) {
       const result = needsForm(document, uploads) ? undefined : await client.execute(document, variables, options);
-      if (result && !refusesIds(result, uploads)) return result;
+      if (result && !isInvalid(result)) return result;
       try {
         return await send(client, formOf(requestOf(document, others, options).body, uploads));
       } catch (error) {

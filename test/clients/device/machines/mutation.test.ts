@@ -149,6 +149,7 @@ testEachPair<MutationState, MutationEvent, MutationEffect, typeof states, typeof
     },
     preparing: {
       ...beforeStore,
+      ...each(fromMemory, 'notStored', 'full'),
       tried: store,
       triedWithoutRows: to(states.probing, { kind: 'probe' }),
       triedDirect: direct,
