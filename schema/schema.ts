@@ -17,6 +17,7 @@ import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
+import { watchWrites } from './mutation-writes.ts';
 import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
 import type { DeclaredTypes } from './own-schema.ts';
@@ -73,6 +74,7 @@ export function buildSchema(
   const isExtended = declared !== undefined || definitions.extend !== undefined;
   const schema = isExtended ? withExtension(definitions, issueToken, declared) : withoutExtension(definitions);
   schema.description = description;
+  watchWrites(schema);
   nameMutations(schema, definitions);
   addClientMutationIds(schema);
   addPendingFields(schema, definitions);

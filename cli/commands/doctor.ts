@@ -1,10 +1,14 @@
 /** `tideline doctor`: docs/guide/command-line.md, section "Doctor". */
 import { styleText } from 'node:util';
 import { Command } from 'commander';
+import { DefinitionError } from '../../common/errors.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
+import { loadSchema } from '../../schema/load-schema.ts';
+import { bypassesInTexts } from '../../server/inspection/bypass-findings.ts';
 import { diagnose, judgeReplica } from '../../server/inspection/diagnosis.ts';
-import { advice, counted } from '../../server/inspection/findings.ts';
+import { advice, counted, fault } from '../../server/inspection/findings.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
 import { isRecord, messageOf, Server } from '../client/server.ts';
 import { serverConfiguration } from '../site/settings.ts';
@@ -30,6 +34,7 @@ export const command = new Command('doctor')
     };
     const definitions = await loadDefinitions(configuration.definitionsFile);
     for (const finding of await diagnose(configuration, definitions, process.env)) show(finding);
+    for (const finding of await diagnoseSchema(definitions)) show(finding);
     const server = new Server({ url, bearer: adminSecretIn(process.env), patienceMilliseconds: 0 });
     for (const finding of await diagnoseServer(server)) show(finding);
     // Only the server knows whether its application gives it a blob store.
@@ -39,6 +44,17 @@ export const command = new Command('doctor')
     console.log(faults === 0 ? 'No faults' : counted(faults, 'fault'));
     process.exitCode = faults === 0 ? 0 : 1;
   });
+
+async function diagnoseSchema(definitions: Definitions): Promise<readonly Finding[]> {
+  const warnings: Finding[] = [];
+  try {
+    const schema = await loadSchema(definitions, (warning) => warnings.push(advice(warning)));
+    return [...warnings, ...bypassesInTexts(schema, definitions)];
+  } catch (error) {
+    if (error instanceof DefinitionError) return [fault(`The server would not start: ${error.message}`)];
+    throw error;
+  }
+}
 
 const statusQuery = '{ replica { id connected unsent clock peers { id behindBy } } }';
 

@@ -29,6 +29,7 @@ import {
 } from './resolver-writer.ts';
 import { shared } from './shared-resolver.ts';
 import { liveBy } from './subscriptions.ts';
+import { writeLogger } from './write-log.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
 interface ResolverEvent {
@@ -58,8 +59,9 @@ function transaction(
 ): ResolverDocument | readonly ResolverDocument[] {
   if (context.transaction === undefined) throw new Error('custom resolvers can write in mutations only');
   const stored = (own: ResolverDocument): StoredDocument => ResolverDocument.typed(own).document;
+  const logged = writeLogger(context);
   const write = (writer: GuardedWriter, newId: NewId): StoredDocument | readonly StoredDocument[] => {
-    const written = run(writerOf(context, writer, newId));
+    const written = run(logged(writerOf(context, writer, newId)));
     if (written instanceof ResolverDocument) return stored(written);
     if (Array.isArray(written)) return written.map(stored);
     throw new Error('the function of a transaction must return a document or a list of documents, and no promise');

@@ -11,11 +11,15 @@ import { withCounts } from './counts.ts';
 import { shown } from './resolver-writer.ts';
 import { outlineOf, valueFrom } from './result-outline.ts';
 import { readTools, type SharedResolver, settledValue, writeTools } from './shared-tools.ts';
+import { writeLogger } from './write-log.ts';
 
-const sharedResolvers = new WeakSet<object>();
+const sharedResolvers = new WeakMap<object, SharedResolver>();
 
-export const isSharedResolver = (resolve: unknown): boolean =>
-  typeof resolve === 'function' && sharedResolvers.has(resolve);
+/** The app's function, if `shared` has made the resolver. */
+export const sharedFunctionOf = (resolve: unknown): SharedResolver | undefined =>
+  typeof resolve === 'function' ? sharedResolvers.get(resolve) : undefined;
+
+export const isSharedResolver = (resolve: unknown): boolean => sharedFunctionOf(resolve) !== undefined;
 
 export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, Context> {
   if (typeof resolver !== 'function')
@@ -29,7 +33,7 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     if (context.device) effectCheckOf(context.device)?.noteShared(context.device.responseKey);
     return inTransaction(context, run);
   };
-  sharedResolvers.add(resolve);
+  sharedResolvers.set(resolve, resolver);
   return resolve;
 }
 
@@ -57,11 +61,12 @@ const valuesByResult = new WeakMap<object, unknown>();
 function inTransaction(context: Context, run: (tools: object) => unknown): unknown {
   const { transaction, device, resultSeal } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');
+  const logged = writeLogger(context);
   let latestText = '';
   let runs = 0;
   const write = (writer: GuardedWriter, newId: NewId) => {
     const tools = writeTools({ ...context, reader: writer, memory: new RequestMemory() }, writer, newId);
-    const value = writer.atomically(() => run(tools));
+    const value = writer.atomically(() => run(logged(tools)));
     const { documents, json } = outlineOf(value);
     runs += 1;
     // The commit compares the texts of two runs, so a value without JSON must count as changed.

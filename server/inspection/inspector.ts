@@ -22,6 +22,7 @@ import type { Sinks } from '../sinks/sinks.ts';
 import { withCutOff } from '../telemetry/health.ts';
 import { Activity } from './activity.ts';
 import { diagnoseBlobStore } from './blob-store-findings.ts';
+import { bypassesInRuns, bypassesInTexts } from './bypass-findings.ts';
 import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
 import { judgeHistory } from './history-findings.ts';
@@ -181,7 +182,7 @@ export class Inspector implements Inspection, Disposable {
   }
 
   async findings(): Promise<readonly Finding[]> {
-    const { configuration, definitions, environment = {}, replica, timers } = this.#options;
+    const { configuration, definitions, schema, environment = {}, replica, timers } = this.#options;
     this.#diagnosis ??= diagnose(configuration, definitions, environment).finally(() => {
       this.#diagnosis = undefined;
     });
@@ -190,6 +191,7 @@ export class Inspector implements Inspection, Disposable {
     const peers = status.peers.map(({ id, behindWhenSeen }) => ({ id, behindBy: behindWhenSeen }));
     return [
       ...found,
+      ...bypassesInTexts(schema, definitions),
       ...judgeReplica({ ...status, peers, problem: this.problem }, timers.now()),
       ...(await this.documentFindings()),
       ...(await this.linkFindings()),
@@ -197,11 +199,17 @@ export class Inspector implements Inspection, Disposable {
   }
 
   async documentFindings(): Promise<readonly Finding[]> {
-    const { replica, definitions, timers } = this.#options;
+    const { replica, definitions, schema, timers } = this.#options;
     const history = definitions.history && replica.status.ready ? replica.versions.status() : undefined;
     const erasures = replica.status.ready ? await this.erasures.findings() : [];
     const files = await diagnoseBlobStore(this.#options.configuration.blobStore);
-    return [...this.#incomplete.findings(), ...judgeHistory(history, timers.now()), ...erasures, ...files];
+    return [
+      ...this.#incomplete.findings(),
+      ...judgeHistory(history, timers.now()),
+      ...erasures,
+      ...files,
+      ...bypassesInRuns(schema, definitions),
+    ];
   }
 
   async linkFindings(): Promise<readonly Finding[]> {

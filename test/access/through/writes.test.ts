@@ -246,3 +246,27 @@ describe('the admin', () => {
     });
   });
 });
+
+it('A54: through names the mutations of typeDefs, with shared and with server resolvers', async () => {
+  const access = { read: anyone, create: through(['jot', 'mail'], signedIn) };
+  const definitions = defineCollections(
+    { notes: collection('Note', { text: string() }, { access }) },
+    {
+      typeDefs: 'type Mutation { jot: ID, mail: ID, spam: ID }',
+      resolvers: { Mutation: { jot: (_, __, { upsert }) => upsert('notes', { _id: 'a' })._id } },
+      serverResolvers: {
+        Mutation: {
+          async mail(_, __, { transaction }) {
+            await Promise.resolve();
+            return transaction(({ upsert }) => upsert('notes', { _id: 'b' })._id);
+          },
+          spam: (_, __, { transaction }) => transaction(({ upsert }) => upsert('notes', { _id: 'c' })._id),
+        },
+      },
+    },
+  );
+  const site = await openSite(definitions);
+  const ann = await user('ann');
+  expect((await send(site, ann, 'mutation { mail spam }')).errors).toMatchObject(refusal('jot or mail'));
+  expect(await site.run('mutation { jot mail }', ann)).toEqual({ jot: 'a', mail: 'b' });
+});
