@@ -95,6 +95,8 @@ export interface ManifestCollection
     Partial<Pick<DerivedNames, 'create'>>;
   /** The fields that the user may read in no document. */
   readonly hidden: readonly Path[];
+  /** V161. The keypaths of each unique key, in the form in which it compares them. Released clients pass over it. */
+  readonly uniqueKeys?: readonly (readonly Path[])[] | undefined;
   /** V23. Whether rules look for its documents from others, as for memberships. */
   readonly decidesRights?: boolean | undefined;
 }

@@ -7,6 +7,7 @@ import type {
   ServerValue,
 } from '../definitions/definitions.ts';
 import { serverFieldsOf } from '../definitions/server-fields.ts';
+import { keyedPath, uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { jsonFromValue } from '../replica/values/json.ts';
 import { isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { ManifestCollection, ManifestField } from '../resolvers/manifest.ts';
@@ -62,11 +63,20 @@ export function manifestCollection(
     fields: manifestFields(definition.fields, [], seen, known),
     // Only these indexes limit what may be written.
     indexes: [definition.indexes.flat().filter(({ kind, path }) => kind !== 'value' && !isConcealed(seen, path))],
+    uniqueKeys: openKeysOf(seen),
     // At the server, `migrate` may fill what an older app leaves out.
     required: definition.migrate ? [] : required.filter((path) => !unsure.some((other) => overlaps(path, other))),
     referencedBy: definition.referencedBy?.filter(({ collection }) => known.has(collection)),
     dependents: definition.dependents?.filter(({ collection }) => known.has(collection)),
   };
+}
+
+/** Undefined if there are none. A key of a concealed field is left out, like the other checks of its value. */
+function openKeysOf(seen: SeenCollection): ManifestCollection['uniqueKeys'] {
+  const open = uniqueKeysOf(seen.definition).filter(
+    ({ fields }) => !fields.some(({ path }) => isConcealed(seen, path)),
+  );
+  return open.length > 0 ? open.map(({ fields }) => fields.map(keyedPath)) : undefined;
 }
 
 const manifestFields = (fields: FieldDefinitions, above: Path, seen: SeenCollection, known: ReadonlySet<string>) =>

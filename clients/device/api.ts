@@ -12,7 +12,8 @@ import type { SharedDefinitions } from '../../resolvers/shared-context.ts';
 import { storedValue } from './row.ts';
 import { mapMembers, type PageResolvers, schemaOf } from './schema.ts';
 
-export type LocalDefinition = CollectionDefinition & Pick<ManifestCollection, 'names' | 'hidden' | 'decidesRights'>;
+export type LocalDefinition = CollectionDefinition &
+  Pick<ManifestCollection, 'names' | 'hidden' | 'decidesRights' | 'uniqueKeys'>;
 
 interface LocalDefinitions extends SharedDefinitions {
   readonly collections: readonly LocalDefinition[];

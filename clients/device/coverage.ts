@@ -28,12 +28,15 @@ import { isMemberTest, LoadedFamily, type LoadedMember, type MemberTests } from 
 import { type FamilyName, type Member, type Need, needMetBy, partsOf } from './needs/needs.ts';
 import { LackingRowsError, type NotSyncedError, needsServer, sameJson } from './results.ts';
 import { isGenerated, type Row, type Slot } from './row.ts';
+import { heldPart } from './unique-holders.ts';
 import { Edge, edgeIdOf, edges, Window } from './window.ts';
 
 /** Reads rows without asking for coverage. */
 export interface Evidence {
   slot(collection: string, id: string): Slot;
   confirmed(collection: string, id: string): Slot;
+  /** The rows, shown or confirmed, that match a filter of unique values. Without it, such rows prove nothing. */
+  holders?(collection: string, filter: Filter): readonly Row[];
 }
 
 /** The ids of `newId()`, and UUIDs. No document refers to one before its own document exists. */
@@ -116,7 +119,16 @@ export class Coverage {
       const whole = family.namedIn(filter).filter((member) => !hasEdge(member, evidence));
       return whole.length > 0 && this.declares(collection, filter, evidence, family.filterOf(whole) ?? always);
     };
-    return this.declares(collection, filter, evidence) || this.#familiesOf(collection).some(isEnough);
+    if (this.declares(collection, filter, evidence)) return true;
+    return this.#familiesOf(collection).some(isEnough) || this.#isHeld(collection, filter, evidence);
+  }
+
+  /** V161. Whether rows hold all the unique values that a read names outside the declared scopes. */
+  #isHeld(collection: string, filter: Filter | undefined, evidence: Evidence): boolean {
+    const keys = this.#api.definitions.get(collection)?.uniqueKeys ?? [];
+    const holders = (named: Filter) => evidence.holders?.(collection, named) ?? [];
+    const filters = keys.flatMap((key) => heldPart(filter, key, holders) ?? []);
+    return filters.length > 0 && this.declares(collection, filter, evidence, { kind: 'or', filters });
   }
 
   /** Whether the declared scopes cover a read. @param besides counts as a further scope */
