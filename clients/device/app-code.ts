@@ -51,6 +51,7 @@ export class ResolverFailedError extends NotSyncedError {
   }
 }
 
+/** A resolver may be right to rely on a number, which the server's row will have. */
 export const failureOf = (field: string, cause: unknown, reader: SharedReader): NotSyncedError =>
   hasGivenUnnumbered(reader)
     ? needsServer(`${field} of a row without its number`)
@@ -101,7 +102,7 @@ export class AppCall {
       if (isGraphQLError(error)) throw new AppError(error);
       throw this.#api.manifest.showsErrors && isPlainError(error)
         ? new AppError(error)
-        : new ResolverFailedError(field, error);
+        : failureOf(field, error, this.#reader);
     } finally {
       AppCall.#running = outer;
     }

@@ -7,7 +7,7 @@ import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
 import type { Lock } from '../../connection/lock.ts';
 import { timeoutSignal } from '../../connection/signals.ts';
 import { guarded } from '../../connection/store.ts';
-import type { Trial } from '../../device/engine-types.ts';
+import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import { storageErrorOf } from '../../storage/storage.ts';
@@ -188,8 +188,10 @@ export class Mutation {
     if (request.fileVariables.length > 0 && !(await this.#storeFiles())) return { kind: 'notStored', isFull: false };
     const files = await (await later.filesFor(request.body))?.operations.recordsFor(request.body);
     const moment = queue.outbox.moment();
-    const operation = { ...request, seed, files, writtenAt: moment.date };
-    let trial = shown.engine?.attempt(operation);
+    const unnumbered = { ...request, seed, files, writtenAt: moment.date };
+    let trial = shown.engine?.attempt(unnumbered);
+    if (trial?.lacksNumbers) trial = (await this.#attemptWithNumbers(unnumbered)) ?? trial;
+    const operation = { ...unnumbered, numbers: trial?.numbers };
     // The caller gets the result only once, so it should have the pictures that the device has.
     const pictures = trial && shown.files.waitFor(trial, false);
     if (pictures) trial = await pictures.then(() => shown.engine?.attempt(operation));
@@ -201,14 +203,14 @@ export class Mutation {
     }
     if (trial.holes) warnings.mutationTried(request, trial.holes);
     // What arrives during a probe is not what the user has acted on, so the tokens are taken now.
-    this.#draft = {
-      operation: { ...operation, numbers: trial.numbers },
-      trial,
-      moment,
-      seen: seenBy(this.#call, trial, session),
-    };
+    this.#draft = { operation, trial, moment, seen: seenBy(this.#call, trial, session) };
     if (trial.result.errors === undefined) return { kind: 'tried', route: 'queue' };
     return trial.kind === 'answered' ? this.#failedOnDevice() : { kind: 'tried', route: 'queueIfOnline' };
+  }
+
+  async #attemptWithNumbers(operation: QueuedOperation): Promise<Trial | undefined> {
+    const held = await this.#device.later.heldNumbers();
+    return await held?.attempt(operation, this.#call.replaced);
   }
 
   async #storeFiles(): Promise<boolean> {
