@@ -4,6 +4,7 @@
  * number instead.
  */
 import { documentLimits } from '../../common/limits/documents.ts';
+import { decimalFrom, decimalKey } from '../../replica/values/decimal.ts';
 
 /** A value that the API cannot hold or that has several meanings, or a text that is nested too deeply. */
 export class JsonProblem extends Error {
@@ -98,6 +99,10 @@ export const withNumbersUnmarked = (json: string): string => json.replace(mark, 
 const exactNumber = (number: string): string => (isLeftAlone(number) ? number : JSON.stringify(numberOf(number)));
 
 export const isJsonNumber = (text: string): boolean => onlyNumber.test(text);
+
+/** Whether a double prints another number than this decimal. */
+export const isLostInDouble = (decimal: string): boolean =>
+  decimalKey(decimal) !== decimalKey(decimalFrom(String(Number(decimal))) ?? '');
 
 const isLeftAlone = (number: string): boolean => String(Number(number)) === number || !isJsonNumber(number);
 

@@ -34,6 +34,9 @@ export const storedKey = (field: Field | undefined, name: string): string => key
 /** Equal for `First Name`, `first_name` and `firstName`. */
 export const looseName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, '');
 
+/** `post` for `postId`, `postID` and `post_id`; undefined for other names. */
+export const withoutId = (name: string): string | undefined => /^(.+?)(?:Id|ID|_id)$/.exec(name)?.[1];
+
 export function withoutCounters(field: Field, value: unknown): unknown {
   if ((field.kind !== 'map' && field.kind !== 'mapOf') || !isRecord(value)) return value;
   return Object.fromEntries(

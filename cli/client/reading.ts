@@ -12,11 +12,14 @@ export interface Item {
   readonly content: { readonly document: Document } | { readonly problem: string; readonly flag?: string | undefined };
 }
 
+export const fileFormats = ['json', 'csv', 'dynamodb'] as const;
 export const emptyReadings = ['text', 'skip'] as const;
 
 /** What the flags of `tideline import` say about a file. What they leave open is taken from the file. */
 export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
-  readonly format?: 'json' | 'csv' | undefined;
+  readonly format?: (typeof fileFormats)[number] | undefined;
+  /** The attributes of DynamoDB items in which Amplify has stored `sub::username`. */
+  readonly owners?: readonly string[] | undefined;
   readonly encoding?: string | undefined;
   /** The keys that lead to the documents in JSON. */
   readonly list?: Path | undefined;

@@ -6,6 +6,7 @@ import { type Field, memberOf, storedKey } from '../client/fields.ts';
 import { quoted } from '../client/notation.ts';
 import type { Document, Item, Reading } from '../client/reading.ts';
 import { isRecord } from '../client/server.ts';
+import { plainJsonOfItem } from './dynamodb.ts';
 import { ListSplitter } from './json-list.ts';
 import { type Piece, SequenceSplitter } from './json-sequence.ts';
 import { readJson } from './json-values.ts';
@@ -19,7 +20,7 @@ export async function* jsonDocuments(
   isList: boolean,
   reading: Reading,
 ): AsyncGenerator<Item> {
-  const { list, single, from, to = Number.POSITIVE_INFINITY } = reading;
+  const { format, list, single, from, to = Number.POSITIVE_INFINITY } = reading;
   const splitter = isList
     ? new ListSplitter(list, documentLimits.documentBytes)
     : new SequenceSplitter(documentLimits.documentBytes);
@@ -33,8 +34,10 @@ export async function* jsonDocuments(
       suspect = undefined;
       const number = piece.element ?? piece.line;
       if (number < from || number > to) continue;
-      const item = { number, content: contentOf(piece, reading) };
-      const mayWrap = count === 1 && !isList && single !== true;
+      const content = contentOf(piece, reading);
+      if (content === undefined) continue;
+      const item = { number, content };
+      const mayWrap = count === 1 && !isList && single !== true && format !== 'dynamodb';
       const path = mayWrap && 'document' in item.content ? wrappedIn(item.content.document, reading) : undefined;
       if (path === undefined) yield item;
       else suspect = { item, path };
@@ -54,12 +57,15 @@ export async function* jsonDocuments(
   );
 }
 
-function contentOf({ text, hasKey, element, line }: Piece, reading: Reading): Item['content'] {
+/** Undefined for an item that the file marks as deleted. */
+function contentOf({ text, hasKey, element, line }: Piece, reading: Reading): Item['content'] | undefined {
   const place = element === undefined ? '' : ` (line ${line})`;
   if (typeof text !== 'string') return { problem: `${text.problem}${place}` };
   const { definition } = reading;
   try {
-    const document = hasKey ? memberIn(text, reading) : readJson(text, definition, reading);
+    const json = reading.format === 'dynamodb' ? plainJsonOfItem(text, reading) : text;
+    if (json === undefined) return undefined;
+    const document = hasKey ? memberIn(json, reading) : readJson(json, definition, reading);
     return isRecord(document) ? { document } : { problem: 'a document must be a JSON object' };
   } catch (error) {
     if (error instanceof JsonProblem) return { problem: `${error.message}${place}`, flag: error.flag };

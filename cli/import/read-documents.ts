@@ -8,8 +8,10 @@ import { tableDocuments } from '../formats/csv/csv-documents.ts';
 import { headingOf } from '../formats/csv/csv-header.ts';
 import { isBlank } from '../formats/csv/csv-rows.ts';
 import { csvTable, type Table } from '../formats/csv/csv-table.ts';
-import { decode, encodingOf, guessEncoding } from '../formats/decoding.ts';
+import { decode, encodingOf, guessEncoding, shownEncoding } from '../formats/decoding.ts';
+import { isScanOutput, looksLikeDynamoDb } from '../formats/dynamodb.ts';
 import { jsonDocuments } from '../formats/json-documents.ts';
+import { refuseSql } from '../formats/sql-dumps.ts';
 import type { Sheet } from '../formats/workbook/sheet.ts';
 import { workbookTable } from '../formats/workbook/workbook-table.ts';
 
@@ -49,32 +51,46 @@ export async function readKeys(source: Content, stopped: AbortSignal): Promise<R
 
 /** @returns undefined for a table without rows */
 async function opened(source: Content, reading: Reading): Promise<DocumentFile | Table | undefined> {
+  if (reading.owners !== undefined && reading.format !== 'dynamodb')
+    throw new Error('--owners needs --format dynamodb');
+  // DynamoDB's kinds of files differ in their first member.
+  const telling = reading.format === 'dynamodb' ? /:[^!-~]*[!-~]./s : /[!-~][^!-~]*[!-~]./s;
   const isEnough = (head: Uint8Array) =>
-    head.length >= commandLimits.importPeekBytes || (head.length >= 4 && /[!-~][^!-~]*[!-~]./s.test(latin1Of(head)));
+    head.length >= commandLimits.importPeekBytes || (head.length >= 4 && telling.test(latin1Of(head)));
   const { head, all } = await peek(source.read(), isEnough);
   if (isZip(head)) return workbookTable(await source.sheetsOf(all), reading);
+  if (reading.format === undefined && !tablePath.test(source.path))
+    refuseSql(new TextDecoder(shownEncoding(head)).decode(head).trimStart());
   const marked = encodingOf(head);
   const named = reading.encoding ?? marked;
   const start = new TextDecoder(named).decode(head).trimStart();
-  if ((reading.format ?? formatOf(start, source.path)) === 'json') {
-    const isList = reading.list !== undefined || start.startsWith('[');
-    return {
-      unit: isList ? 'element' : 'line',
-      idField: reading.idField && storedKey(reading.definition, reading.idField),
-      items: jsonDocuments(decode(all, named ?? 'utf-8'), isList, reading),
-    };
-  }
+  if ((reading.format ?? formatOf(start, source.path)) !== 'csv')
+    return jsonFile(decode(all, named ?? 'utf-8'), start, reading);
   await source.keep(all);
   const encoding = named ?? (await guessEncoding(source.read(), reading));
   return csvTable(() => decode(source.read(), encoding), reading);
 }
 
+function jsonFile(texts: AsyncIterable<string>, start: string, reading: Reading): DocumentFile {
+  // Such a file is plain JSON too, and a script may rely on that reading.
+  if (reading.format === undefined && looksLikeDynamoDb(start))
+    reading.warn?.('dynamodb', 'the file looks like items of DynamoDB: to unwrap their values, give --format dynamodb');
+  const list = reading.list ?? (reading.format === 'dynamodb' && isScanOutput(start) ? ['Items'] : undefined);
+  const isList = list !== undefined || start.startsWith('[');
+  return {
+    unit: isList ? 'element' : 'line',
+    idField: reading.idField && storedKey(reading.definition, reading.idField),
+    items: jsonDocuments(texts, isList, { ...reading, list }),
+  };
+}
+
+const tablePath = /\.[ct]sv(?:\.gz)?$/i;
+
 function formatOf(start: string, path: string): 'json' | 'csv' {
   if (/^(?:$|\{\s*["}]|\[\s*[{\]])/.test(start)) return 'json';
-  if (/\.[ct]sv(?:\.gz)?$/i.test(path)) return 'csv';
+  if (tablePath.test(path)) return 'csv';
   if (/^[{[]/.test(start)) return 'json';
-  if (!/\.(?:nd)?jsonl?(?:\.gz)?$/i.test(path) && !/^(?:<|\/[/*]|--|INSERT INTO |CREATE TABLE |\p{Cc})/u.test(start))
-    return 'csv';
+  if (!/\.(?:nd)?jsonl?(?:\.gz)?$/i.test(path) && !/^(?:<|\/[/*]|--|\p{Cc})/u.test(start)) return 'csv';
   const [line = ''] = start.split(/[\r\n]/, 1);
   throw new Error(
     `line 1: ${shown(line)} begins neither a JSON object nor an array: if the file is a table, give --format csv`,

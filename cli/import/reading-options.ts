@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { wholeNumber } from '../client/command-line.ts';
 import { dateOrders, decimalMarks, epochUnits, percentReadings } from '../client/notation.ts';
-import { characterOf, emptyReadings, listPathOf } from '../client/reading.ts';
+import { characterOf, emptyReadings, fileFormats, listPathOf } from '../client/reading.ts';
 import { isEncoding } from '../formats/decoding.ts';
 import { isTimeZone } from '../formats/spelled-times.ts';
 
@@ -20,7 +20,7 @@ export const line = wholeNumber(1, Number.MAX_SAFE_INTEGER);
 export const withReadingOptions = (command: Command, ...otherFormats: readonly string[]): Command =>
   command
     .optionsGroup('If the file leaves it open:')
-    .addOption(new Option('--format <format>', 'csv also stands for TSV').choices(['json', 'csv', ...otherFormats]))
+    .addOption(new Option('--format <format>', 'csv also stands for TSV').choices([...fileFormats, ...otherFormats]))
     .option(
       '--encoding <name>',
       'such as windows-1251',
@@ -41,6 +41,7 @@ export const withReadingOptions = (command: Command, ...otherFormats: readonly s
       listPathOf,
     )
     .addOption(new Option('--single', 'JSON: the only object is a document, whatever it holds').conflicts('list'))
+    .option('--owners <names>', 'DynamoDB: the attributes whose sub::username becomes the sub, such as owner', names)
     .option('--separator <character>', 'CSV: what stands between cells, such as ; or tab', separator)
     .option('--header <line>', 'tables: the line with the names of the columns', line)
     .option('--columns <names>', 'tables: the names of the columns, such as a,b,c, if no line has them', names)

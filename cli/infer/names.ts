@@ -58,6 +58,7 @@ export function collectionFor(fileName: string, list: Path = []): string {
 }
 
 const singulars: readonly (readonly [RegExp, string])[] = [
+  [/(menu|sku|[cg]pu)s$/, '$1'],
   [/(news|series|species|ss|us|is)$/, '$1'],
   [/people$/, 'person'],
   [/(mov|cook|calor)ies$/, '$1ie'],

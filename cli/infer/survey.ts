@@ -4,13 +4,14 @@
  */
 import { inferLimits } from '../../common/limits/commands.ts';
 import { isFieldKey } from '../../definitions/names.ts';
-import { decimalFrom, decimalKey, isDecimal } from '../../replica/values/decimal.ts';
+import { decimalFrom, isDecimal } from '../../replica/values/decimal.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { dayFrom, instantFrom } from '../../replica/values/times.ts';
-import { digitsOf } from '../client/exact-json.ts';
+import { digitsOf, isLostInDouble } from '../client/exact-json.ts';
 import { type Notation, shown } from '../client/notation.ts';
 import type { Document, FileColumn } from '../client/reading.ts';
 import { isRecord } from '../client/server.ts';
+import { CellForms } from './cell-forms.ts';
 import { CountedTimes } from './counted-times.ts';
 import { type IdCandidate, idCandidates } from './id-candidates.ts';
 import { Spellings } from './spellings.ts';
@@ -53,10 +54,6 @@ export interface TextField {
 
 /** `digits` is a decimal that is stored as a text. It is another kind than the decimal of numbers, which are not. */
 type Kind = ProposedField['kind'] | 'digits';
-
-/** Whether a double prints another number than this decimal. */
-const isLostInDouble = (decimal: string): boolean =>
-  decimalKey(decimal) !== decimalKey(decimalFrom(String(Number(decimal))) ?? '');
 
 /** @param isCell whether it is a cell of a table, in which the last zero of `12.50` is meant */
 function kindsOfNumber(text: string, isCell: boolean): readonly Kind[] {
@@ -116,6 +113,7 @@ class Shape {
   readonly #room: { left: number };
   readonly #notation: Notation | undefined;
   #spellings: Spellings | undefined;
+  readonly #cellForms = new CellForms();
   readonly #countedTimes = new CountedTimes();
 
   constructor(room: { left: number }, notation: Notation | undefined) {
@@ -142,6 +140,7 @@ class Shape {
     if (typeof value === 'string' && this.#notation !== undefined && !this.holdsText) {
       this.#spellings ??= new Spellings(this.#notation, this.isCell);
       this.#spellings.see(value, place);
+      if (this.isCell) this.#cellForms.see(value);
     }
     if (this.#notation !== undefined && own.includes('decimal'))
       this.#countedTimes.see(Number(isRecord(value) ? value.$number : value), place);
@@ -178,7 +177,8 @@ class Shape {
     const [best = 'json'] = this.#kinds ?? ['map'];
     if (best === 'map') for (const [key, member] of this.members) yield* member.textFields([...path, key]);
     if (best === 'list' && this.#items !== undefined) yield* this.#items.textFields(path);
-    if (this.#spellings === undefined || (best !== 'string' && best !== 'dateTime')) return;
+    const mayBeConverted = best === 'string' || best === 'dateTime' || this.#cellForms.field !== undefined;
+    if (this.#spellings === undefined || !mayBeConverted) return;
     const { kind } = this.#field();
     yield { path, spellings: this.#spellings, staysText: kind === 'string', isConverted: kind !== best };
   }
@@ -192,6 +192,8 @@ class Shape {
 
   #field(): ProposedField {
     const [kind = 'json'] = this.#kinds ?? [this.members.size > 0 ? 'map' : this.isCell ? 'string' : 'json'];
+    const spelled = this.#kinds?.includes('string') ? this.#cellForms.field : undefined;
+    if (spelled !== undefined) return spelled;
     switch (kind) {
       case 'enumeration': {
         const { size } = this.#texts;

@@ -220,7 +220,7 @@ it.each<[string | Buffer, RegExp, Options?]>([
     { definition: mapOf({ name: 'string' }) },
   ],
   ['a,b\nx,1\ny,2\nTotal,3', /^line 4 looks like a total: leave it out with --to 3,/],
-  ['INSERT INTO t VALUES (1,2);', /^line 1: .*--format csv/],
+  ['INSERT INTO t VALUES (1,2);', /^line 1: the file is SQL: /],
   ['a:json,b,a.c\n1,2,3', /^line 1: the columns "a:json" and "a.c" are the same field/],
   ['a,b\n1,2', /^line 1: --id names no column/, { idField: 'code' }],
   ['a,b\n1,2,3\n4,5,6', /^line 2: "3" is in column 3, which has no name, and most rows are like it.*--header/],

@@ -51,6 +51,15 @@ describe('the kind of a column', () => {
     ['decimal', ['0.12345678901234567', '1']],
     ['decimal', ['9007199254740993', '0.5']],
     ['boolean', ['TRUE', 'false']],
+    ['boolean', times(8, (at) => (at % 2 ? 'Yes' : 'No'))],
+    ['boolean', ['t', 'f']],
+    ['string', ['NO', 'NO']],
+    ['string', ['Yes', 'No', 'Maybe']],
+    ['list', ['"{a,""b c""}"', '{a}', '{}']],
+    ['string', ['{name}', '{city}']],
+    ['string', ['"{a, b}"']],
+    ['string', ['"{a,b}"', '"{a,NULL}"']],
+    ['string', ['"{a,b}"', 'c']],
     ['date', ['2026-02-28']],
     ['string', ['2026-02-30']],
     ['dateTime', ['2026-02-28T12:00:00Z']],
@@ -129,6 +138,48 @@ it.each([
   const definitions = await loadDefinitions(await saved('named.ts', source));
   expect(definitions.collections).toMatchObject([{ name, type }]);
   expect(buildSchema(definitions).getQueryType()?.getFields()).toHaveProperty(name);
+});
+
+it('proposes booleans and lists that the import then reads, unless --text names their columns', async () => {
+  const content = 'seen,tags,sizes\nYes,"{a,""b c""}","{1,-2}"\nNo,{},{3}\n';
+  const { fields, convertedKeys } = await proposed(content);
+  await using server = await openServer({ COLLECTIONS: await saved('films.ts', definitionsSource('films', fields)) });
+
+  await runCommand(importCommand, 'films', await saved('films.csv', content), '--url', server.url);
+
+  const nodes = [
+    { seen: true, tags: ['a', 'b c'], sizes: [1, -2] },
+    { seen: false, tags: [], sizes: [3] },
+  ];
+  expect(await server.run('{ films { nodes { seen tags sizes } } }')).toEqual({ films: { nodes } });
+  expect(convertedKeys).toEqual(['seen', 'tags', 'sizes']);
+  expect(Object.fromEntries((await proposed(content, ['seen', 'tags'])).fields)).toMatchObject({
+    seen: text,
+    tags: text,
+  });
+});
+
+it.each([
+  ['--\n-- PostgreSQL database dump\n--\n\nSET statement_timeout = 0;\n', 'a dump of PostgreSQL: .*psql'],
+  ['PGDMP\u0001\u000e\0\u0004', 'a dump of PostgreSQL'],
+  ['PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE a (b);\n', 'a database or a dump of SQLite: .*sqlite3'],
+  ['SQLite format 3\0\u0010', 'a database or a dump of SQLite'],
+  ['/*M!999999\\- enable the sandbox mode */\n-- MariaDB dump\n', 'a dump of MySQL'],
+  ['\ufeff-- seed\r\n/* all */ DROP TABLE a;\r\n', 'SQL: run it'],
+])('says how to get a table out of SQL (%#)', async (content, message) => {
+  await expect(proposed(content)).rejects.toThrow(new RegExp(`^line 1: the file is ${message}`));
+});
+
+it('names the collection after its list, so that two lists of a file do not mix', async () => {
+  const file = await saved('export.json', '{"dishes":[{"name":"Soup"}],"menus":[{"week":1}]}');
+
+  const { stdout } = await startCommand('infer', file, '--list', 'menus').ended;
+
+  expect(stdout).toContain('npx tideline import menus ');
+  expect(stdout).toContain("menus: collection('Menu'");
+  expect(collectionFor('export.json', ['data', 'users', 'nodes'])).toBe('users');
+  expect(collectionFor('export.json', ['Order lines'])).toBe('Order_lines');
+  expect(collectionFor('people.json', ['data'])).toBe('people');
 });
 
 it('keeps headers as text in the source', async () => {

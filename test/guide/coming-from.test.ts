@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { parseEnv, promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
+import { Source } from 'graphql';
 import type { JWTPayload } from 'jose';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { proposalOfSchema } from '../../cli/infer/sdl/proposal.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { startPostgres } from '../servers/postgres.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
@@ -64,10 +66,13 @@ it('A user of Cognito finds their own items of a DynamoDB export, without the de
     [item('a', 'u1::ada', { priority: { N: '2' }, done: { BOOL: false }, nested }), item('b', 'u2::bob')],
     [item('c', 'u1::ada', { _deleted: { BOOL: true } }), item('d', 'u1::ada', { priority: { NULL: true } })],
   ];
-  await mkdir(join(folder, 'dynamodb'));
+  await mkdir(join(folder, 'Todo'));
   for (const [index, items] of files.entries()) {
-    await writeFile(join(folder, `dynamodb/${index}.json.gz`), gzipSync(lines(items)));
+    await writeFile(join(folder, `Todo/${index}.json.gz`), gzipSync(lines(items)));
   }
+  const { definitions } = proposalOfSchema([new Source(blockOf(page, 'graphql').text, 'schema.graphql')]);
+  expect(definitions).toContain(blockOf(page, 'ts', 'collections').text);
+  expect(definitions).toContain(shellBlock(page, 'tideline import'));
   await using server = await open(page, true);
   await runImport(page, server);
 

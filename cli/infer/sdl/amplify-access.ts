@@ -16,7 +16,12 @@ export function rulesOf(model: SchemaType, schema: Schema, report: Report): Mode
   const directives = model.directives.filter(isAboutAccess);
   if (directives.length === 0)
     report.leftOut.add(model.node, `${model.name} has no @auth, so only the admin has access.`);
-  const ofModel = directives.flatMap((directive) => rulesIn(directive, model, model.name, report));
+  const given = directives.flatMap((directive) => rulesIn(directive, model, model.name, report));
+  // AppSync checks these groups itself, before any rule of Amplify.
+  const limit = directives.find(({ values }) => 'cognito_groups' in values);
+  if (limit !== undefined)
+    report.leftOut.add(limit.node, `${model.name} is only for the admin: it has cognito_groups.`);
+  const ofModel = limit === undefined ? given : [];
   const ofFields = new Map<SchemaField, readonly AuthRule[]>();
   for (const field of fieldsOf(model)) {
     const subject = `${model.name}.${field.name}`;

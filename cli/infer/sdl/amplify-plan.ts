@@ -2,6 +2,7 @@
 import { indexLimits } from '../../../common/limits/indexes.ts';
 import { idField } from '../../../definitions/names.ts';
 import { dayFrom, instantFrom } from '../../../replica/values/times.ts';
+import { withoutId } from '../../client/fields.ts';
 import { isRecord } from '../../client/server.ts';
 import { isReserved } from '../names.ts';
 import { AccessPlanner, type Layout, type ModelRules, rulesOf } from './amplify-access.ts';
@@ -10,7 +11,7 @@ import { isAboutAccess, type Relation, relationOf, relationsOf } from './amplify
 import { fieldNameIn, Namespace, unusedIn } from './namespace.ts';
 import type { Plan, PlannedCollection, PlannedField, Report, Shape } from './plan.ts';
 import { directiveOf, fieldsOf, type Schema, type SchemaField, type SchemaType, textsIn } from './schema.ts';
-import { type Context, placeIn, shapeOf, timestamp, withoutId } from './shapes.ts';
+import { type Context, placeIn, shapeOf, timestamp } from './shapes.ts';
 
 /** DataStore's bookkeeping, which the import drops. */
 const ofDataStore = ['_version', '_deleted', '_lastChangedAt'];

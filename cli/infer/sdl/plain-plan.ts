@@ -1,10 +1,12 @@
 /** Proposes collections for an SDL that the app will serve as its `typeDefs`. It grants no access. */
+
+import { withoutId } from '../../client/fields.ts';
 import { pluralOf } from '../names.ts';
 import { fieldNameIn, Namespace, unusedIn } from './namespace.ts';
 import { type Link, linksOf } from './plain-references.ts';
 import type { Plan, PlannedCollection, PlannedField, Report, Shape } from './plan.ts';
 import { fieldsOf, type Schema, type SchemaField, type SchemaType } from './schema.ts';
-import { type Context, placeIn, shapeOf, timestamp, withoutId } from './shapes.ts';
+import { type Context, placeIn, shapeOf, timestamp } from './shapes.ts';
 import { idFieldOf, isWrapper, objectTypeOf, rowsOf, storedTypes } from './stored-types.ts';
 
 const aboutViewer = /^(?:viewer|my|isMy|can)[A-Z]|By(?:Me|Viewer)$|^(?:isMine|isLiked|liked|isFollowing|favou?rited)$/;

@@ -1,9 +1,9 @@
 /** Guesses how the fields between stored types pair up, and which side of each pair stores the id. */
 import { idsField, singularField } from '../../../definitions/names.ts';
-import { looseName } from '../../client/fields.ts';
+import { looseName, withoutId } from '../../client/fields.ts';
 import { isReserved, pluralOf } from '../names.ts';
 import { fieldsOf, type SchemaField, type SchemaType } from './schema.ts';
-import { type Context, withoutId } from './shapes.ts';
+import type { Context } from './shapes.ts';
 import { rowsOf } from './stored-types.ts';
 
 export type Link =

@@ -107,6 +107,3 @@ export const timestamp = (kind: 'creation' | 'write'): PlannedField => ({
   shape: { kind: 'dateTime' },
   setBy: { kind },
 });
-
-/** `post` for `postId`, `postID` and `post_id`; undefined for other names. */
-export const withoutId = (name: string): string | undefined => /^(.+?)(?:Id|ID|_id)$/.exec(name)?.[1];

@@ -5,6 +5,8 @@ const pageName = /(?:Connection|Edge|PageInfo)$/;
 const payloadName = /(?:Payload|Response|Result|Output|Error|Success)$/;
 const pagingField = /count|total|cursor|^has[A-Z]|page|token|offset|limit|^(?:next|prev)|^(?:ok|success|errors?)$/i;
 
+const hasWrapperName = ({ name }: SchemaType): boolean => pageName.test(name) || payloadName.test(name);
+
 export const idFieldOf = (type: SchemaType): SchemaField | undefined => type.fields.get('id') ?? type.fields.get('_id');
 
 const isRoot = ({ roots }: Schema, { name }: SchemaType): boolean => Object.values(roots).includes(name);
@@ -24,6 +26,8 @@ function contentOf(schema: Schema, type: SchemaType): SchemaField | undefined {
     return isRows || !pagingField.test(field.name);
   });
   if (content === undefined || other !== undefined) return undefined;
+  // One list alone may be an embedded object, as in `Menu { entries }`.
+  if (type.fields.size === 1 && !/(?:List|Page)$/.test(type.name) && !hasWrapperName(type)) return undefined;
   return content.lists > 0 && objectTypeOf(schema, content) !== undefined ? content : undefined;
 }
 
@@ -40,7 +44,7 @@ export function rowsOf(schema: Schema, field: SchemaField): { readonly type: str
 /** Whether the type only carries other values to a client. */
 export function isWrapper(schema: Schema, type: SchemaType): boolean {
   if (isRoot(schema, type) || contentOf(schema, type) !== undefined) return true;
-  return idFieldOf(type) === undefined && (pageName.test(type.name) || payloadName.test(type.name));
+  return idFieldOf(type) === undefined && hasWrapperName(type);
 }
 
 export function storedTypes(schema: Schema): readonly SchemaType[] {

@@ -42,7 +42,8 @@ export const flags: readonly Flag[] = [
   { name: '--null', label: 'Missing values', ...text('-,?', always, (cells) => ({ null: cells.split(',') })) },
   { name: '--empty', label: 'Empty quotes', ...choice(emptyReadings, (empty) => ({ empty })) },
   { name: '--encoding', label: 'Encoding', ...text('windows-1251', isEncoding, (encoding) => ({ encoding })) },
-  { name: '--format', label: 'Format', ...choice(['csv', 'json'], (format) => ({ format })) },
+  { name: '--format', label: 'Format', ...choice(['csv', 'json', 'dynamodb'], (format) => ({ format })) },
+  { name: '--owners', label: 'Owners in DynamoDB', ...text('owner', always, (it) => ({ owners: it.split(',') })) },
   {
     name: '--separator',
     label: 'Between cells',

@@ -1,0 +1,124 @@
+/**
+ * Turns an item of DynamoDB, whose every value is wrapped in its type, into plain JSON. The result is text, so that
+ * numbers keep their digits.
+ * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/S3DataExport.Output.html
+ */
+import { documentLimits } from '../../common/limits/documents.ts';
+import { decimalFrom } from '../../replica/values/decimal.ts';
+import { isLostInDouble, JsonProblem } from '../client/exact-json.ts';
+import { type Field, memberOf, storedKey, withoutId } from '../client/fields.ts';
+import { shown } from '../client/notation.ts';
+import type { Reading } from '../client/reading.ts';
+import { isRecord } from '../client/server.ts';
+import { withoutAmplifyMarks } from './amplify-items.ts';
+
+const firstAttribute = /^\{\s*"Items?"\s*:\s*(?:\[\s*)?\{\s*"[^"]+"\s*:\s*\{\s*"(?:[SNB]S?|[ML]|BOOL|NULL)"\s*:/;
+
+/** @param start of a file */
+export const looksLikeDynamoDb = (start: string): boolean => firstAttribute.test(start);
+
+/** Whether a file begins as the output of `aws dynamodb scan` or `query` does, which has its items in `Items`. */
+export const isScanOutput = (start: string): boolean =>
+  /^\{\s*"(?:Items"\s*:\s*\[|(?:Scanned)?Count"\s*:\s*\d|(?:ConsumedCapacity|LastEvaluatedKey|\$metadata)")/.test(
+    start,
+  );
+
+/**
+ * @param text an item, or a line of an export
+ * @returns undefined if Amplify DataStore has marked the item as deleted
+ * @throws {JsonProblem} @throws {SyntaxError}
+ */
+export function plainJsonOfItem(text: string, reading: Reading): string | undefined {
+  const line: unknown = JSON.parse(text);
+  if (!isRecord(line)) throw new JsonProblem('an item must be a JSON object');
+  if (isRecord(line.Metadata) && 'WriteTimestampMicros' in line.Metadata)
+    throw new JsonProblem('it is a change of an incremental export: make a full export');
+  const wrapped = Object.keys(line).length === 1 && isRecord(line.Item) ? line.Item : line;
+  const item = withoutAmplifyMarks(wrapped, reading);
+  if (item === undefined) return undefined;
+  const members = Object.entries(item).map(([key, value]) => [keyFor(key, item, reading), value] as const);
+  return objectText(members, { field: reading.definition, depth: 0, reading });
+}
+
+/** `postId` and `postID` fill the reference `post`, as the columns of a table do. */
+function keyFor(key: string, item: object, { definition }: Reading): string {
+  const name = withoutId(key);
+  if (name === undefined || Object.hasOwn(item, name)) return key;
+  if (memberOf(definition, storedKey(definition, key)) !== undefined) return key;
+  return memberOf(definition, storedKey(definition, name))?.kind === 'reference' ? name : key;
+}
+
+interface Place {
+  readonly field: Field | undefined;
+  readonly depth: number;
+  readonly reading: Reading;
+}
+
+function objectText(members: readonly (readonly [string, unknown])[], { field, depth, reading }: Place): string {
+  const texts = members.map(([key, attribute]) => {
+    const place = { field: memberOf(field, storedKey(field, key)), depth: depth + 1, reading };
+    try {
+      return `${JSON.stringify(key)}:${attributeText(attribute, place)}`;
+    } catch (error) {
+      throw error instanceof JsonProblem ? error.within(key) : error;
+    }
+  });
+  return `{${texts.join()}}`;
+}
+
+function attributeText(attribute: unknown, place: Place): string {
+  if (place.depth > documentLimits.documentDepth)
+    throw new JsonProblem(`it is nested more than ${documentLimits.documentDepth} levels deep`);
+  const [first, second] = isRecord(attribute) ? Object.entries(attribute) : [];
+  const text = first === undefined || second !== undefined ? undefined : contentText(...first, place);
+  if (text !== undefined) return text;
+  throw new JsonProblem('it is no value of DynamoDB, such as {"S": "a"} or {"N": "1"}');
+}
+
+/** Undefined if the content does not fit the type. */
+function contentText(type: string, content: unknown, place: Place): string | undefined {
+  switch (type) {
+    case 'S':
+    case 'B':
+      return typeof content === 'string' ? JSON.stringify(content) : undefined;
+    case 'N':
+      return typeof content === 'string' ? numberText(content, place) : undefined;
+    case 'BOOL':
+      return typeof content === 'boolean' ? String(content) : undefined;
+    case 'NULL':
+      return content === true ? 'null' : undefined;
+    case 'M':
+      return isRecord(content) ? objectText(Object.entries(content), place) : undefined;
+    case 'L':
+      return Array.isArray(content) ? listText(content, place) : undefined;
+    case 'SS':
+    case 'NS':
+    case 'BS': {
+      const members = Array.isArray(content) ? content.map((member) => ({ [type.charAt(0)]: member })) : undefined;
+      return members && listText(members, place);
+    }
+    default:
+      return undefined;
+  }
+}
+
+function listText(attributes: readonly unknown[], { field, depth, reading }: Place): string {
+  const place = { field: field?.of, depth: depth + 1, reading };
+  return `[${attributes.map((attribute) => attributeText(attribute, place)).join()}]`;
+}
+
+/** DynamoDB keeps 38 digits. Where no field says what to do with them, only a string does. */
+function numberText(text: string, { field, reading }: Place): string | undefined {
+  const decimal = decimalFrom(text);
+  if (decimal === undefined) return undefined;
+  const hasKind = field !== undefined && field.kind !== 'json';
+  if (hasKind || reading.marksNumbers || isStoredExactly(decimal)) return decimal;
+  reading.warn?.('digits', `${shown(text)} is stored as a string, to keep its digits: define its field as decimal()`);
+  return JSON.stringify(decimal);
+}
+
+function isStoredExactly(decimal: string): boolean {
+  if (decimal.includes('.')) return !isLostInDouble(decimal);
+  const integer = BigInt(decimal);
+  return BigInt.asIntN(64, integer) === integer || BigInt.asUintN(64, integer) === integer;
+}

@@ -1,0 +1,205 @@
+/** `tideline infer` for an SDL without Amplify's directives. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Source } from 'graphql';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { proposalOfSchema } from '../../cli/infer/sdl/proposal.ts';
+import { readSchemaFile } from '../../cli/infer/sdl/schema-files.ts';
+import { inferLimits } from '../../common/limits/commands.ts';
+import { loadDefinitions } from '../../definitions/load.ts';
+import { buildSchema } from '../../schema/schema.ts';
+import { blocksOf } from '../guide/pages.ts';
+import { temporaryFolder } from '../replica/replicas.ts';
+import { startCommand } from './start-script.ts';
+
+let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+beforeAll(async () => {
+  folder = await temporaryFolder();
+});
+afterAll(() => folder[Symbol.asyncDispose]());
+
+async function saved(name: string, content: string | Uint8Array): Promise<string> {
+  await writeFile(join(folder.path, name), content);
+  return join(folder.path, name);
+}
+
+/** Every proposal must load, and give a valid schema. */
+async function proposed(sdl: string) {
+  const proposal = proposalOfSchema([new Source(sdl, 'schema.graphql')]);
+  const { collections } = await loadDefinitions(await saved('collections.ts', proposal.definitions)).then((loaded) => {
+    buildSchema(loaded);
+    return loaded;
+  });
+  const notes = proposal.notes.join('\n').replaceAll('\n    ', ' ');
+  const fields = Object.fromEntries(collections.map((one) => [one.type, one.fields]));
+  return {
+    source: proposal.definitions,
+    collections,
+    fields,
+    notes,
+    resolvers: notes.split('resolvers for: ')[1]?.split(', '),
+  };
+}
+
+it('stores the types with an id or a query, and no root, payload, connection or edge', async () => {
+  const { collections, notes } = await proposed(`
+    schema { query: Root, mutation: Writes }
+    type Root { id: ID!, posts: PostConnection, books: BookPage, tag(slug: String): Tag, stats: Stats, tests: [TestResult] }
+    type Writes { remove: RemovePayload, signIn: Session }
+    type Post { id: ID!, title: String }
+    type PostConnection { edges: [PostEdge], pageInfo: PageInfo }
+    type PostEdge { node: Post, cursor: String }
+    type PageInfo { hasNextPage: Boolean }
+    type BookPage { rows: [Book], total: Int }
+    type Book { title: String }
+    type Tag { slug: String }
+    type TestResult { id: ID! }
+    type Stats { posts: Int }
+    type RemovePayload { id: ID! }
+    type Session { token: String }`);
+
+  expect(collections.map(({ name }) => name)).toEqual(['posts', 'books', 'tags', 'testResults']);
+  expect(notes.match(/\d+: \w+(?= is not stored)/g)).toEqual([
+    ...['6: PostConnection', '7: PostEdge', '8: PageInfo', '9: BookPage'],
+    ...['13: Stats', '14: RemovePayload', '15: Session'],
+  ]);
+  expect(collections.map(({ access }) => access)).toEqual([undefined, undefined, undefined, undefined]);
+});
+
+it('finds kinds, enums, lists and embedded objects, also in extensions', async () => {
+  const { fields, notes } = await proposed(`
+    type Shop { id: ID!, name: String!, state: State, tags: [String!]!, address: Address!, hours: [Hours], menu: Menu }
+    extend type Shop { createdAt: DateTime!, mail: EmailAddress, place: Point, likes: Int! }
+    enum State { OPEN }
+    extend enum State { CLOSED }
+    type Address { city: String!, floor: Int }
+    type Hours { day: Int!, shop: Shop }
+    type Menu { children: [Menu] }
+    type Mutation { setLogo(file: Upload!): Shop @hasRole(role: "admin") }`);
+
+  expect(fields.Shop).toMatchObject({
+    name: { kind: 'string', required: true },
+    state: { kind: 'enumeration', name: 'State', values: ['OPEN', 'CLOSED'] },
+    tags: { kind: 'list', of: { kind: 'string' }, default: [] },
+    address: { kind: 'map', required: true, fields: { city: { required: true }, floor: { kind: 'int' } } },
+    hours: { kind: 'list', of: { fields: { day: { kind: 'int' }, shop: { kind: 'id' } } } },
+    menu: { fields: { children: { of: { kind: 'json' } } } },
+    createdAt: { kind: 'dateTime', serverValue: { on: 'create' } },
+    mail: { format: 'email' },
+    place: { kind: 'json' },
+  });
+  for (const note of [
+    ':3: Shop.place is stored as json()',
+    ':3: Shop.likes may be a counter',
+    ':9: Mutation.setLogo(file) is a file',
+    ':9: @hasRole of Mutation.setLogo is not translated',
+  ])
+    expect(notes).toContain(note);
+});
+
+it('pairs references with their reverse sides, and lists the fields that need a resolver', async () => {
+  const { fields, resolvers } = await proposed(`
+    type Query { me: User }
+    type User { id: ID!, posts: [Post], favorites: [Post], assignedPosts: [Post], profile: Profile, avatar(size: Int): String }
+    type Profile { id: ID!, user: User! }
+    type Post {
+      id: ID!, author: User!, assignee: User, tags: [Tag], comments(first: Int): CommentConnection
+      commentCount: Int, likedByMe: Boolean, subject: Subject
+    }
+    type Tag { id: ID!, posts(first: Int): [Post] }
+    type Comment { id: ID!, post: Post, parent: Comment, replies: [Comment] }
+    type CommentConnection { nodes: [Comment] }
+    union Subject = User | Tag`);
+
+  expect(fields).toMatchObject({
+    User: { favorites: { kind: 'setOf', of: { to: 'posts', reverse: undefined } } },
+    Profile: { user: { to: 'users', reverse: undefined } },
+    Post: {
+      author: { to: 'users', reverse: 'posts', required: true },
+      assignee: { reverse: 'assignedPosts' },
+      tags: { kind: 'setOf', of: { to: 'tags', reverse: 'posts' } },
+    },
+    Comment: { post: { reverse: 'comments' }, parent: { to: 'comments', reverse: 'replies' } },
+  });
+  expect(Object.keys(fields.Post ?? {})).toEqual(['author', 'assignee', 'tags']);
+  expect(resolvers).toEqual([
+    ...['Query.me', 'User.profile', 'User.avatar'],
+    ...['Post.comments', 'Post.commentCount', 'Post.likedByMe', 'Post.subject', 'Tag.posts'],
+  ]);
+});
+
+it('numbers the documents of a type whose id is an Int', async () => {
+  const { source, notes, resolvers } = await proposed(
+    'type Ticket { id: Int! }\ntype Seat { id: Int!, number: String }',
+  );
+
+  expect(source).toContain('number: sequence({ reserve: 20 })');
+  expect(source).toContain('number2: sequence({ reserve: 20 })');
+  expect(notes).toContain(':1: Ticket.id is an Int');
+  expect(resolvers).toEqual(['Ticket.id', 'Seat.id']);
+});
+
+it('finds other names only where a definition cannot have those of the schema', async () => {
+  const { collections, fields, resolvers } = await proposed(`
+    type FormField { id: ID!, document: String }
+    type Form { id: ID!, order: FormOrder, input: Meta }
+    enum FormOrder { FIRST }
+    type Meta { a: Int }
+    type Forms { id: ID! }
+    type News { id: ID! }
+    type Token { id: ID! }
+    type user_role { id: ID! }`);
+
+  expect(collections.map(({ type }) => type)).toEqual([
+    'FormFieldRow',
+    'Form',
+    'FormsRow',
+    'News',
+    'TokenRow',
+    'User_role',
+  ]);
+  expect(fields.Form).toMatchObject({ order: { name: 'FormOrderValue' }, input: { kind: 'json' } });
+  expect(fields.FormFieldRow).toHaveProperty('documentValue');
+  expect(resolvers).toContain('FormField.document');
+});
+
+it('bounds embedded types that multiply', async () => {
+  const level = (at: number) => `type T${at} { ${Array.from('abcdefgh', (name) => `${name}: T${at + 1}`)} }`;
+  const levels = Array.from({ length: 20 }, (_, at) => level(at));
+
+  const { definitions } = proposalOfSchema([
+    new Source(`type Top { id: ID, t: T0 } ${levels.join(' ')} type T20 { a: Int }`),
+  ]);
+
+  expect(definitions.match(/\b[a-h]: (?:map|json)\(/g)?.length).toBe(inferLimits.fields);
+});
+
+it('refuses a file that is too long, or has nothing to store', async () => {
+  const long = await saved('long.graphql', ' '.repeat(inferLimits.schemaCharacters + 1));
+
+  await expect(readSchemaFile(long, undefined)).rejects.toThrow(/long.graphql has more than 5000000 characters/);
+  await expect(proposed('query { a }')).rejects.toThrow(/nothing to define/);
+});
+
+it('prints what the guide shows, reads several files, and names the place of a syntax error', async () => {
+  const blocks = blocksOf('docs/guide/from-a-file.md');
+  const [sdl, output] = ['type Query', 'Write resolvers for'].map(
+    (part) => blocks.find(({ text }) => text.includes(part))?.text ?? '',
+  );
+  const file = await saved('schema.graphql', sdl ?? '');
+  const more = await saved('more.gql', Buffer.from('\ufeffextend type Post { slug: String }', 'utf16le'));
+  const broken = await saved('broken.graphqls', 'type A {\r\n  id ID\r\n}');
+
+  const [one, two, three] = await Promise.all(
+    [[file], [file, more], [file, broken]].map((files) => startCommand('infer', ...files).ended),
+  );
+
+  expect(one?.stdout.replaceAll(`${folder.path}/`, '')).toBe(output);
+  expect(one?.stderr).toContain('Write resolvers for: ');
+  expect(two?.stdout).toContain('slug: string(),');
+  expect(three).toMatchObject({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringContaining(`${broken}:2:6: Syntax Error: Expected ":"`),
+  });
+});
