@@ -51,6 +51,8 @@ type FieldsOf<Fields> = string extends keyof Fields
 /** A document of a defined collection. References and attachments are ids, counters numbers. */
 export type DocumentOf<Source extends Sources[string]> = FieldsOf<Source['fields']> & {
   readonly _id: string;
+  /** The same as `_id`. */
+  readonly id: string;
   readonly [typeOf]: Source['type'];
 };
 
@@ -191,7 +193,7 @@ export interface Reader<Collections extends Sources> {
   find<Name extends keyof Collections>(
     collection: Name,
     query?: Query<Collections[Name]> & Offset,
-  ): Promise<readonly DocumentOf<Collections[Name]>[]>;
+  ): Promise<DocumentOf<Collections[Name]>[]>;
   /** The number of all matches that the caller may see. */
   count<Name extends keyof Collections>(collection: Name, query?: Matching<Collections[Name]>): Promise<number>;
 }
@@ -207,7 +209,7 @@ export interface Writer<Collections extends Sources> extends Pick<Reader<Collect
   find<Name extends keyof Collections>(
     collection: Name,
     query?: Query<Collections[Name]> & Offset,
-  ): readonly DocumentOf<Collections[Name]>[];
+  ): DocumentOf<Collections[Name]>[];
   /** The number of all matches that `find` sees. */
   count<Name extends keyof Collections>(collection: Name, query?: Matching<Collections[Name]>): number;
   /** Creates or merges. Without `_id`, one is generated. */

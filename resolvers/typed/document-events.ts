@@ -5,7 +5,8 @@ import type { LoggedChange, LoggedTransaction } from '../../replica/replica.ts';
 import { typedDocument } from '../complete.ts';
 import type { Context } from '../context.ts';
 import { PrivateSource } from '../streams.ts';
-import { removedDocument, withoutValues } from './removed-documents.ts';
+import { globalId } from './documents.ts';
+import { type IdOf, removedDocument, withoutValues } from './removed-documents.ts';
 import { resolverDocument } from './resolver-documents.ts';
 import { definitionOf } from './resolver-writer.ts';
 
@@ -38,10 +39,15 @@ function lastValuesOf({ collection, id, lastSeen }: LoggedChange, { isErasure }:
   }
 }
 
-function documentIn(change: LoggedChange, transaction: LoggedTransaction, definition: CollectionDefinition) {
+function documentIn(
+  change: LoggedChange,
+  transaction: LoggedTransaction,
+  definition: CollectionDefinition,
+  idOf: IdOf,
+) {
   if (change.kind === 'REMOVED') {
     const last = lastValuesOf(change, transaction);
-    return last && removedDocument(definition, last);
+    return last && removedDocument(definition, last, idOf);
   }
   const typed = typedDocument(definition, change.document);
   return typed && resolverDocument(typed);
@@ -51,7 +57,8 @@ function documentIn(change: LoggedChange, transaction: LoggedTransaction, defini
  * The source is private, as `isWanted` may depend on the caller.
  * @param wanted with one kind, each event is a document; with a list, it is `{ kind, document }`
  */
-export function events(
+export function eventsWith(
+  idOf: IdOf,
   context: Context,
   collection: string,
   wanted: string | readonly string[],
@@ -62,7 +69,7 @@ export function events(
   const definition = definitionOf(context, collection);
   function eventOf(change: LoggedChange, transaction: LoggedTransaction): object | undefined {
     const kind = kindOf(change);
-    const document = kinds.includes(kind) ? documentIn(change, transaction, definition) : undefined;
+    const document = kinds.includes(kind) ? documentIn(change, transaction, definition, idOf) : undefined;
     return typeof wanted === 'string' ? document : document && { kind, document };
   }
   return new PrivateSource<DocumentEvent>(undefined, (listener) => {
@@ -81,6 +88,9 @@ export function events(
     };
   });
 }
+
+/** The helper of `extend`, where `id` is the global id. */
+export const events = eventsWith.bind(undefined, globalId);
 
 export class DocumentEvent {
   /** What the subscription's resolver gets. */

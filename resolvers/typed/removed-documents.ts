@@ -3,8 +3,11 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { MapNode } from '../../replica/crdt/map-node.ts';
 import { makeStamp } from '../../replica/crdt/stamp.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { globalId } from './documents.ts';
+import type { TypedDocument } from '../nodes.ts';
 import { ResolverDocument, resolverDocument } from './resolver-documents.ts';
+
+/** Gives the member `id` of a removed document. */
+export type IdOf = (typed: TypedDocument) => string;
 
 const removed = new WeakSet<ResolverDocument>();
 
@@ -16,9 +19,13 @@ export function withoutValues(collection: string, id: string): StoredDocument {
  * A spread and the JSON of the result have only `_id` and `id`. Apps pass such events on as they are, also those that
  * they have read with `asAdmin`, and must not send values by accident.
  */
-export function removedDocument(definition: CollectionDefinition, document: StoredDocument): ResolverDocument {
+export function removedDocument(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  idOf: IdOf,
+): ResolverDocument {
   const typed = { definition, document };
-  const ids = { _id: document.id, id: globalId(typed) };
+  const ids = { _id: document.id, id: idOf(typed) };
   const own = Object.defineProperties(resolverDocument(typed), {
     _id: { value: ids._id, enumerable: true },
     id: { value: ids.id, enumerable: true },

@@ -2,13 +2,14 @@
 import { memoized } from '../../common/memoized.ts';
 import type { IssueToken } from '../../definitions/extension.ts';
 import type { Context } from '../../resolvers/context.ts';
+import { eventsWith } from '../../resolvers/typed/document-events.ts';
 import { extensionTools } from '../../resolvers/typed/extension-tools.ts';
 import { transactionOfAnyResult } from '../../resolvers/typed/shared-resolver.ts';
 
 export type ServerContexts = (context: Context) => object;
 
 export function serverContexts(issueToken: IssueToken): ServerContexts {
-  const { reader, live, events, erase, endSessions, fileUrl } = extensionTools;
+  const { reader, live, erase, endSessions, fileUrl } = extensionTools;
   const contextOf: ServerContexts = memoized((context: Context) => ({
     ...context.ofPlugins,
     principal: context.principal,
@@ -17,7 +18,8 @@ export function serverContexts(issueToken: IssueToken): ServerContexts {
     transaction: transactionOfAnyResult.bind(undefined, context),
     asAdmin: () => contextOf(context.asAdmin()),
     live: live.bind(undefined, context),
-    events: events.bind(undefined, context),
+    // With `typeDefs`, `id` is the `_id`, also that of a removed document.
+    events: eventsWith.bind(undefined, ({ document }) => document.id, context),
     erase: erase.bind(undefined, context),
     endSessions: endSessions.bind(undefined, context),
     fileUrl: fileUrl.bind(undefined, context),

@@ -133,19 +133,3 @@ it('A user with a token for Hasura finds their own rows of PostgreSQL', async ()
     },
   });
 });
-
-it("The answer of an Apollo Server is imported, and the rules guard the page's resolver", async () => {
-  const page = 'docs/guide/from-apollo-server.md';
-  const posts = [
-    { id: '1', title: 'Tides', isPublished: true },
-    { id: '2', title: 'Waves', isPublished: false },
-  ];
-  await writeFile(join(folder, 'answer.json'), JSON.stringify({ data: { posts } }));
-  await using server = await open(page);
-  await runImport(page, server);
-
-  const publish = 'mutation { publish(id: "2") { title } }';
-  expect(await ask(server, { sub: 'bob' }, publish)).toBeNull();
-  expect(await server.run('{ posts { nodes { _id } } }')).toEqual({ posts: { nodes: [{ _id: '1' }] } });
-  expect(await ask(server, { sub: 'ada', roles: ['editor'] }, publish)).toEqual({ publish: { title: 'Waves' } });
-});

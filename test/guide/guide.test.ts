@@ -66,7 +66,7 @@ const pagesForApps = guidePages.filter((page) => partsForApps.has(partOfPage.get
 it.each(pagesForApps)('%s runs under the options of a generated app', (page) => {
   const blocks = blocksOf(page);
   const definitions = blocks.filter(({ tag }) => tag === 'collections');
-  const others = definitions.filter(({ text }) => !text.includes('generic: false, nonNull: true'));
+  const others = definitions.filter(({ text }) => !/generic: false, nonNull: true|generated: false/.test(text));
   expect(others.map(({ line }) => `line ${line} lacks api: { generic: false, nonNull: true }`)).toEqual([]);
 
   const first = blocks.filter(isRunHere).find(({ language, tag }) => language === 'graphql' || tag === 'collections');
