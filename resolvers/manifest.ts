@@ -43,7 +43,7 @@ export interface ManifestObject {
   /** Those of `serverOnly` that are non-null. Released clients pass over it. */
   readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
-  /** V81. The type of a collection does not implement `Node`, because of its own `id`. Released clients pass over it. */
+  /** V81. A collection's type is no `Node`, because of its own `id`. Released clients pass over it. */
   readonly lacksNode?: true;
   /** V77. The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
   readonly shared?: ByName<Sharing & { readonly output: ManifestOutput }>;
