@@ -6,10 +6,16 @@ import type { Steps } from '../../replica/environment/turns.ts';
 import type { NamedRows } from '../../resolvers/device-operation.ts';
 import type { ReservedNumbers } from '../../resolvers/reserved-numbers.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
-import type { RecordFields } from '../../uploads/records/attachments.ts';
+import type { AttachmentRecord, RecordFields } from '../../uploads/records/attachments.ts';
 import type { KeptValue, ServerValues } from './values/server-values.ts';
 
 export type Variables = Readonly<Record<string, unknown>>;
+
+/**
+ * What the tool `fileUrl` gives. @param ofServer the server's URL, which may serve during a download
+ * @returns undefined if the device cannot show the file
+ */
+export type UrlOf = (file: AttachmentRecord, ofServer?: string) => string | undefined;
 
 export interface LocalRequest {
   /** The same object for the same text, so that it is validated once. */
@@ -27,6 +33,8 @@ export interface LocalRequest {
   readonly strictNonNull?: boolean;
   /** Whether the answer lists the values that it has used. */
   readonly keepsValues?: boolean;
+  /** Takes the place of the engine's function. */
+  readonly urlOf?: UrlOf;
 }
 
 /** A scope of which the device has all rows. */

@@ -16,7 +16,7 @@ import {
 } from '../../uploads/records/attachments.ts';
 import type { Api } from './api.ts';
 import type { Coverage, Evidence } from './coverage.ts';
-import type { Growth } from './engine-types.ts';
+import type { Growth, UrlOf } from './engine-types.ts';
 import type { Version } from './layer.ts';
 import { Reads } from './reads.ts';
 import { type NotSyncedError, needsServer } from './results.ts';
@@ -29,8 +29,7 @@ export interface Ground {
   readonly api: Api;
   readonly coverage: Coverage;
   readonly version: Version;
-  /** Undefined if the device cannot show the file. */
-  readonly urlOf?: ((file: AttachmentRecord, ofServer?: string) => string | undefined) | undefined;
+  readonly urlOf?: UrlOf | undefined;
 }
 
 const turns = { run: atOnce, runNow: atOnce };
@@ -142,7 +141,7 @@ export class LocalReader implements SharedReader, Evidence {
     return false;
   }
 
-  /** A stored value of the server may be a URL from `fileUrl`, which expires and fails offline. The device's does not. */
+  /** Replaces a server's URL from `fileUrl` with the device's, which works offline and does not expire. */
   withOwnUrl(value: string): string {
     const [id] = value.endsWith(fileUrlMark) ? attachmentIdsIn(value) : [];
     const row = id === undefined ? undefined : this.slot(attachmentsCollection, id);

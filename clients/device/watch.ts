@@ -65,7 +65,8 @@ export class Watch {
   answer(ground: Ground): LocalAnswer {
     const plan = this.#plan;
     if (!(plan instanceof Plan)) return uncovered(plan);
-    const reader = new QueryReader(ground, this.#request.values);
+    const { urlOf, values } = this.#request;
+    const reader = new QueryReader(urlOf ? { ...ground, urlOf } : ground, values);
     this.reads = new Reads(this.#round);
     reader.reads = this.reads;
     const answer = this.#run(plan, reader);

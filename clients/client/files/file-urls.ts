@@ -38,6 +38,10 @@ const burstMilliseconds = 10;
 
 const retryMilliseconds = 10_000;
 
+/** Any other file may be large, and the page may only link to it. So it is not downloaded unasked. */
+const isPicture = ({ contentType, size }: AttachmentRecord): boolean =>
+  contentType.startsWith('image/') && size <= urlDownloadBytes;
+
 const bytesOf = (entry: Entry | undefined): number => (entry && 'size' in entry ? entry.size : 0);
 
 function idsIn(all: Iterable<Reads>, ids = new Set<string>()): ReadonlySet<string> {
@@ -80,6 +84,12 @@ export class FileUrls implements UrlSource {
     return entry.kind === 'downloading' || entry.kind === 'missing' ? (ofServer ?? blankUrl) : undefined;
   }
 
+  prefetch(file: AttachmentRecord): boolean {
+    const { store, cache, prefetcher } = this.#options.files;
+    if (isPicture(file) && cache.inRows.has(file.id)) prefetcher.want(new Set([file.id]), false);
+    return isPicture(file) || isWhole(store.entries.get(file.id));
+  }
+
   loads(withDownloads: boolean): readonly Promise<unknown>[] {
     const mayArrive = withDownloads && this.#options.isConnected() && !this.#options.files.isPaused;
     return [...this.#reads, ...(mayArrive ? this.#downloads : [])];
@@ -103,9 +113,8 @@ export class FileUrls implements UrlSource {
   #begin(file: AttachmentRecord): Entry {
     const { id, size, contentType } = file;
     const isHere = isWhole(this.#options.files.store.entries.get(id));
-    const isPicture = contentType.startsWith('image/') && size <= urlDownloadBytes;
     if (size > urlBytes) return { kind: 'unshowable' };
-    if (!isHere && !isPicture) return { kind: 'remote' };
+    if (!isHere && !isPicture(file)) return { kind: 'remote' };
     if (this.#bytes + size > urlBytes) {
       this.#burst.schedule();
       return { kind: 'crowded' };

@@ -3,6 +3,7 @@ import { ignore } from '../../../common/ignore.ts';
 import { deviceFileLimits } from '../../../common/limits/devices.ts';
 import type { AttachmentRecord } from '../../../uploads/records/attachments.ts';
 import { sleep } from '../../connection/retry-after.ts';
+import type { UrlOf } from '../../device/engine-types.ts';
 
 const { urlWaitMilliseconds } = deviceFileLimits;
 
@@ -10,8 +11,9 @@ const { urlWaitMilliseconds } = deviceFileLimits;
 export const blankUrl = 'data:image/gif;base64,R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7';
 
 export interface UrlSource {
-  /** @param ofServer is preferred to a blank during a download @returns undefined if only the server can show it */
-  urlOf(file: AttachmentRecord, ofServer?: string): string | undefined;
+  readonly urlOf: UrlOf;
+  /** Brings a picture onto the device in the background. @returns whether `urlOf` can show the file */
+  prefetch(file: AttachmentRecord): boolean;
   /** The reads from the storage that are under way, and if asked for, the downloads that have just begun. */
   loads(withDownloads: boolean): readonly Promise<unknown>[];
 }
@@ -26,12 +28,15 @@ export class ShownFiles {
     this.#open = resolve;
   });
 
-  readonly urlOf: UrlSource['urlOf'] = (file, ofServer) => {
+  readonly urlOf: UrlOf = (file, ofServer) => {
     this.#isUsed = true;
     if (this.#source) return this.#source.urlOf(file, ofServer);
     this.#early.add(file.id);
     return blankUrl;
   };
+
+  /** For a query whose result nobody sees. */
+  readonly prefetch: UrlOf = (file) => (this.#source?.prefetch(file) === false ? undefined : '');
 
   /** @returns the ids of the files that have shown as blanks so far */
   attach(source: UrlSource): readonly string[] {

@@ -170,8 +170,12 @@ export class ShownState {
     await Promise.all(this.#starting);
   }
 
-  /** Resolves with the first answer that a watch of the request would get. */
-  query(request: LocalRequest): Promise<LocalAnswer> {
+  /**
+   * Resolves with the first answer that a watch of the request would get.
+   * @param use the client's own checks of a kept query show nothing, so they read no picture into memory
+   */
+  query(given: LocalRequest, use: 'shown' | 'checked' = 'checked'): Promise<LocalAnswer> {
+    const request = use === 'shown' ? given : { ...given, urlOf: this.files.prefetch };
     const ended = new AbortController();
     return new Promise((resolve) => {
       const take = (answer: LocalAnswer) => {

@@ -32,7 +32,7 @@ export async function executeQuery(sources: Sources, request: ClientRequest, pol
 
 async function answer(sources: Sources, request: ClientRequest, policy: Policy): Promise<Result> {
   const device = usableDevice(sources);
-  const local = device && (await device.session.shown.query(request));
+  const local = device && (await device.session.shown.query(request, 'shown'));
   if (local?.kind === 'answered') {
     // No later result will replace a blank, so the server's URL is better for a picture that is slow to download.
     const lacksPicture =
@@ -73,11 +73,11 @@ async function fromDevice({ session, kept }: Device, request: ClientRequest, pol
   const values = kept?.of(request);
   const partial = partialOffline(session, request, policy);
   const filled = { ...request, values, partial, strictNonNull: policy.strictNonNull };
-  let local = await session.shown.query(filled);
+  let local = await session.shown.query(filled, 'shown');
   if (local.kind === 'uncovered' && awaitsChunk(session)) {
     // The device may lack only code, which is on its way from the browser's cache (V98).
     await session.link.until(() => !awaitsChunk(session), timeoutSignal(lineLimits.offlineMilliseconds));
-    local = await session.shown.query(filled);
+    local = await session.shown.query(filled, 'shown');
   }
   if (local.kind === 'answered') return resultFrom('device', local.result);
   const result = offlineResult(local, values, !policy.isAllOrNothing);

@@ -3,6 +3,7 @@ import { resolveObjectURL } from 'node:buffer';
 import type { Client, ClientOptions, Result } from '../../../../clients/client/api/types.ts';
 import { attachmentIdsIn } from '../../../../uploads/records/attachments.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import { Sessions } from '../../../together/cookies/app.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
 import collections from './collections.ts';
@@ -36,11 +37,13 @@ export function watchFeed(client: Client, query = feed) {
 export async function openBlog() {
   const world = World.present;
   const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
-  const site = await world.openSite({ collections, settings, replicas: 2 });
+  const sessions = new Sessions();
+  const site = await world.openSite({ collections, settings, authenticate: sessions.authenticate, replicas: 2 });
   const server = site.at(0);
   async function deviceOf(name: string, options: Partial<ClientOptions> = {}) {
     const token = await tokenOf({ sub: name });
     const device = await world.openDevice({ name, token, server: world.openProxy(site.replicas, {}) });
+    if ('accessToken' in options) device.cookie = sessions.signIn(name);
     const open = (more: Partial<ClientOptions> = {}) =>
       device.openTab({ autoSync: true, resolvers, ...options, ...more });
     const tab = open();

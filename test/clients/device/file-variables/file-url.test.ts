@@ -74,6 +74,7 @@ async function openWithoutFile() {
 
 it('has the pictures of a preloaded query offline', async () => {
   const { bob } = await openWithPosts('sea');
+  await bob.client.synced();
   bob.tab.kill();
   bob.device.goOffline();
 
@@ -163,4 +164,19 @@ it('renews the signed URLs of a live query before they expire', async () => {
     expect((await fetch(server.url + pathname + search)).status).toBe(200);
   }
   expect(results.flatMap(({ errors }) => errors ?? [])).toEqual([]);
+});
+
+it('works for a user with a cookie', async () => {
+  const { deviceOf, posts } = await openBlog();
+  const { client, open } = await deviceOf('ann', { accessToken: undefined });
+
+  await post(client, 'private');
+  await client.synced();
+  expect(await picturesIn(await client.execute(feed))).toEqual(['private']);
+  // The server answers a tab without scopes.
+  const { results } = watchFeed(open({ autoSync: false, resolvers: undefined }).client);
+  await settled();
+
+  expect(await posts()).toEqual(['private 1']);
+  expect((await fetch(String(urlsIn(results.at(-1))[0]))).status).toBe(200);
 });
