@@ -54,6 +54,8 @@ const app = (title: string) => `import { defineCollections } from 'tideline';
 const compilerOptions = {
   noEmit: true,
   strict: true,
+  // The app imports Tideline's source, which relies on this option.
+  noUncheckedIndexedAccess: true,
   allowImportingTsExtensions: true,
   skipLibCheck: true,
   target: 'es2023',
