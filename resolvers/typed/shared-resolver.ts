@@ -29,7 +29,7 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     const isMutation = parentType === schema.getMutationType();
     const parent = isMutation || parentType === schema.getQueryType() ? undefined : source;
     const run = (tools: object) => settledValue(resolver(parent, args, tools), `${parentType.name}.${fieldName}`);
-    if (!isMutation) return run(reportingTools(context));
+    if (!isMutation) return run(reportingTools(context, parent));
     if (context.device) effectCheckOf(context.device)?.noteShared(context.device.responseKey);
     return inTransaction(context, run);
   };
@@ -37,9 +37,9 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
   return resolve;
 }
 
-function reportingTools(context: Context): object {
+function reportingTools(context: Context, parent: unknown): object {
   const { countReport } = context;
-  const tools = readTools(context);
+  const tools = readTools(context, parent);
   return countReport ? withCounts(tools, (call) => countReport.count(call)) : tools;
 }
 

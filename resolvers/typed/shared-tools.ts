@@ -36,13 +36,13 @@ const sharedPrincipal = memoized((principal: Principal) => ({
   },
 }));
 
-export const readTools = (context: SharedContext) => ({
+export const readTools = (context: SharedContext, parent?: unknown) => ({
   principal: sharedPrincipal(context.principal),
   get: (collection: string, id?: string | null) => (id == null ? undefined : getDocument(context, collection, id)),
   find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
   count: (collection: string, query?: ResolverQuery) => atOnce(countDocuments(context, collection, query)),
   globalId: (collection: string, id: string) => encodeGlobalId({ view: 'typed', collection, id }),
-  fileUrl: (id?: string | null) => fileUrl(context, id),
+  fileUrl: (id?: string | null) => fileUrl(context, id, parent),
 });
 
 /** @param context reads through the writer */

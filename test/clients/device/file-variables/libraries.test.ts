@@ -10,6 +10,7 @@ import { createApolloClient } from '../../../../clients/apollo/apollo.ts';
 import type { Client } from '../../../../clients/client/api/types.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
+import { attachmentLimits } from '../../../../common/limits/attachments.ts';
 import { attachmentIdsIn } from '../../../../uploads/records/attachments.ts';
 import { bearer } from '../../../server/identity/tokens.ts';
 import { allowLoggedError } from '../../../servers/failure-guard.ts';
@@ -156,6 +157,25 @@ describe('without a device', () => {
     });
 
     expect(await download(Object(data).post.image)).toBe(404);
+  });
+
+  it('gives each post the URL of a picture that many hidden posts have too', async () => {
+    const ann = await newMember('ann');
+    const [id] = attachmentIdsIn((await send(ann, createPost, variablesOf(pictureOf('logo'), 'private'))).image);
+    const count = Math.ceil(Math.sqrt(attachmentLimits.documentsSearchedForAttachments)) + 10;
+    const upsert =
+      'mutation ($documents: [JSON!]!) { upsertMany(collection: "posts", documents: $documents) { __typename } }';
+    for (const title of ['private', 'with logo']) {
+      const image = { $attachment: id };
+      await asAdmin(server, upsert, {
+        documents: Array.from({ length: count }, (_, n) => ({ _id: title + n, title, image })),
+      });
+    }
+
+    const query = '{ posts(first: 1000, where: { title: { eq: "with logo" } }) { nodes { image } } }';
+    const { data } = await server.ask(query, {}, bearer((await newMember('bob')).token));
+
+    expect(Object(data).posts.nodes).toEqual(Array(count).fill({ image: expect.stringContaining(String(id)) }));
   });
 
   it.each([
