@@ -2,8 +2,9 @@
 import type { Status } from '../../connection/status.ts';
 import type { Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
+import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import type { ClientRequest, FileVariable } from '../api/requests.ts';
-import type { Log, OperationOptions, Result } from '../api/types.ts';
+import type { Log, OperationOptions } from '../api/types.ts';
 import type { SessionFiles } from '../files/session-files.ts';
 import type { OnlineLink } from '../link/online-link.ts';
 import type { OperationQueue } from '../queue/operation-queue.ts';
@@ -59,5 +60,5 @@ export interface MutationDevice {
   };
   /** @see OutboxWrite.formerUser */
   readonly formerUser: User | undefined;
-  readonly warnings: { mutationTried(request: ClientRequest, holes: NonNullable<Result['errors']>): void };
+  readonly warnings: { mutationTried(request: ClientRequest, operation: QueuedOperation, trial: Trial): void };
 }

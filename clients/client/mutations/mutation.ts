@@ -196,12 +196,12 @@ export class Mutation {
     const pictures = trial && shown.files.waitFor(trial, false);
     if (pictures) trial = await pictures.then(() => shown.engine?.attempt(operation));
     this.#trial = trial;
+    if (trial) warnings.mutationTried(request, operation, trial);
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
       return { kind: 'tried', route: this.#ownFiles.length > 0 ? 'upload' : 'direct' };
     }
-    if (trial.holes) warnings.mutationTried(request, trial.holes);
     // What arrives during a probe is not what the user has acted on, so the tokens are taken now.
     this.#draft = { operation, trial, moment, seen: seenBy(this.#call, trial, session) };
     if (trial.result.errors === undefined) return { kind: 'tried', route: 'queue' };

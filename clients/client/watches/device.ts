@@ -19,7 +19,7 @@ export interface ReadSession {
   readonly seen: Pick<SeenState, 'noteShown' | 'liveAnswers' | 'lastContact'>;
   readonly store: Pick<DeviceStore, 'copy' | 'settled'>;
   readonly catchUps: Pick<CatchUps, 'run' | 'flush' | 'isFirstDue'>;
-  readonly autoSync: Pick<AutoSync, 'use' | 'verdictOn' | 'partialOffline'> | undefined;
+  readonly autoSync: Pick<AutoSync, 'use' | 'verdictOn' | 'partialOffline' | 'queries'> | undefined;
   /** Whether the first attempt to sync has brought a manifest, or has failed. */
   readonly hasTried: boolean;
   /** Why a scope, or the whole sync, is refused. */

@@ -1,14 +1,36 @@
 /** Tells a developer what the device holds, and why the server answers a query. It is loaded on demand. */
-import { type GraphQLFormattedError, getOperationAST } from 'graphql';
-import type { LocalAnswer } from '../../device/engine-types.ts';
+import { getOperationAST } from 'graphql';
+import type { LocalAnswer, Trial, Uncovered } from '../../device/engine-types.ts';
+import { entryOf } from '../../device/keyed.ts';
+import { isAddressOfCount } from '../../device/values/counts.ts';
+import type { ServerValues } from '../../device/values/server-values.ts';
 import type { InspectedScope, InspectedWatch, Inspection } from '../api/inspection.ts';
 import type { ClientRequest } from '../api/requests.ts';
+import { rootFieldsOf } from '../api/syntax.ts';
 import type { ReadSession } from './device.ts';
 
 const guide = 'See docs/clients/inspect.md.';
 
 const nameOf = ({ document, operationName }: ClientRequest): string | undefined =>
   getOperationAST(document, operationName)?.name?.value;
+
+const anyCounts: ServerValues = { at: (address) => (isAddressOfCount(address) ? 1 : undefined) };
+
+/** The device's answer without the server's values. `autoSync` keeps counts, so they must not hide a resolver's rows. */
+const localAnswerTo = ({ shown, autoSync }: ReadSession, request: ClientRequest) =>
+  shown.query({ ...request, values: autoSync && anyCounts });
+
+/** Begins each of the engine's messages with the fields that it is about. */
+function placedMessagesOf({ reasons, offline, merged }: Uncovered): readonly string[] {
+  const placesByMessage = new Map<string, Set<string>>();
+  for (const { message, path = [] } of merged?.result.errors ?? [])
+    entryOf(placesByMessage, message, () => new Set()).add(path.filter((key) => typeof key === 'string').join('.'));
+  const messages = reasons ?? offline.errors?.map(({ message }) => message) ?? [];
+  return messages.map((message) => {
+    const places = placesByMessage.get(message);
+    return places ? `${[...places].join(', ')}: ${message}` : message;
+  });
+}
 
 /** The engine's messages tell a user to go online. A developer gets the options that would mend the query instead. */
 function reasonsOf(
@@ -21,8 +43,7 @@ function reasonsOf(
   const remedy =
     `${keeping}. The device runs a custom field that is in the option resolvers, ` +
     'and a generated query once its collection has access.read';
-  const messages = answer.reasons ?? answer.offline.errors?.map(({ message }) => message) ?? [];
-  const reasons = messages.map((message) => message.replace('try again online', remedy));
+  const reasons = placedMessagesOf(answer).map((message) => message.replace('try again online', remedy));
   const verdict = autoSync?.verdictOn(request) ?? 'synced';
   if (verdict === 'synced') return reasons;
   return [...new Set([verdict === 'loading' ? 'autoSync is still loading its rows' : verdict.message, ...reasons])];
@@ -53,7 +74,7 @@ export async function inspect(session: ReadSession, requests: readonly ClientReq
   const watches: InspectedWatch[] = [];
   await session.store.settled();
   for (const request of requests) {
-    const answer = await session.shown.query(request);
+    const answer = await localAnswerTo(session, request);
     watches.push({
       operationName: nameOf(request),
       document: request.body.query,
@@ -71,17 +92,21 @@ function warningAbout(request: ClientRequest, reasons: readonly string[], outcom
   return [`the ${request.kind} ${name} ${outcome} offline:`, ...reasons.map((one) => `- ${one}`), guide].join('\n');
 }
 
-/** Checks a query once its scopes have loaded. @returns undefined if the query works offline, or is invalid */
+const staleHint =
+  'these values show no offline writes, and all else stays live. autoSync loads no rows for a count, aggregate or search';
+
+/** Checks a query once its scopes have loaded. @returns undefined if the query is live offline, or is invalid */
 export async function offlineWarning(session: ReadSession, request: ClientRequest): Promise<string | undefined> {
   const { autoSync, shown, link } = session;
   const isLoaded = () =>
     shown.engine !== undefined && !link.connection.status.get().loading && autoSync?.verdictOn(request) !== 'loading';
   if (!(await link.until(isLoaded))) return undefined;
   await session.store.settled();
-  const answer = await shown.query(request);
+  const answer = await localAnswerTo(session, request);
   if (answer.kind === 'answered' || answer.offline.errors?.[0]?.extensions?.code !== 'NOT_SYNCED') return undefined;
   const isKept = answer.merged !== undefined && autoSync?.verdictOn(request) === 'synced';
-  return isKept ? undefined : warningAbout(request, reasonsOf(session, request, answer));
+  const reasons = reasonsOf(session, request, answer);
+  return isKept ? warningAbout(request, [...reasons, staleHint], 'would be stale') : warningAbout(request, reasons);
 }
 
 export const unstorableWarning = (request: ClientRequest): string =>
@@ -90,7 +115,47 @@ export const unstorableWarning = (request: ClientRequest): string =>
       'return only documents that the user may read, select less, or update the server',
   ]);
 
-export function effectWarning(request: ClientRequest, errors: readonly GraphQLFormattedError[]): string {
-  const reasons = errors.map(({ message }) => message);
-  return warningAbout(request, reasons, 'would be incomplete');
+interface TriedMutation {
+  readonly request: ClientRequest;
+  readonly trial: Trial;
+  /** Whether the device's run has written a row. */
+  readonly hasEffect: boolean;
+}
+
+/** These make sense only online, and no option would queue them. */
+const onlineMutations: ReadonlySet<string> = new Set(['setPresence', 'uploadAttachment', 'fetchAttachment', 'undo']);
+
+const queueHint = 'share its resolver, or describe its effect in the option optimistic';
+const rowsHint = 'or preload a query that reads the same rows. A missing row proves nothing, even by a unique field';
+const outsideScopes = 'it writes a document that the device lacks: read that in a query first, or add a scope for it';
+
+/** @returns undefined if the mutation shows its effect offline, or if it is too early to tell */
+export function mutationWarning(
+  session: ReadSession,
+  { request, trial, hasEffect }: TriedMutation,
+): string | undefined {
+  const { errors } = trial.result;
+  const causes = (errors ?? trial.holes ?? []).filter(({ extensions }) => extensions?.code === 'NOT_SYNCED');
+  const reasons = [...new Set(causes.map(({ message }) => message.replace('try again online', queueHint)))];
+  if (errors && causes.length === 0) return undefined;
+  if (trial.kind === 'direct') return isMeantToQueue(session, request) ? warningAbout(request, reasons) : undefined;
+  // A53. No load will bring a withheld claim.
+  const lacksClaim = causes.some(({ extensions }) => extensions?.option === 'deviceClaims');
+  if (!lacksClaim && isLoading(session)) return undefined;
+  const hinted = reasons.map((reason) => (reason.includes('add the scope') ? `${reason}, ${rowsHint}` : reason));
+  if (errors) return warningAbout(request, hinted);
+  if (hasEffect) return lacksClaim ? warningAbout(request, reasons, 'would be incomplete') : undefined;
+  return warningAbout(request, hinted.length > 0 ? hinted : [outsideScopes], 'would show no effect');
+}
+
+/** An app with neither `resolvers` nor `autoSync` may use the device only for its generated operations. */
+function isMeantToQueue({ shown }: ReadSession, { document, operationName }: ClientRequest): boolean {
+  if (shown.engine?.api.resolvers === undefined) return false;
+  return !rootFieldsOf(document, operationName).some((name) => onlineMutations.has(name));
+}
+
+/** Whether rows that the device lacks may be on their way. */
+function isLoading({ autoSync, link }: ReadSession): boolean {
+  if (link.connection.status.get().loading) return true;
+  return [...(autoSync?.queries.values() ?? [])].some(({ request }) => autoSync?.verdictOn(request) === 'loading');
 }

@@ -1,8 +1,12 @@
-/** In development, warns once of each query that would fail offline, and of each collection that syncs as empty. */
+/**
+ * In development, warns once of each operation that would not work offline as it does online, and of each collection
+ * that syncs as empty.
+ */
 
-import type { GraphQLFormattedError } from 'graphql';
+import type { MaybePromise } from '../../../replica/environment/turns.ts';
 import { isDevelopment } from '../../connection/development.ts';
 import { userOf } from '../../connection/users.ts';
+import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { ReadSession } from './device.ts';
 import type * as diagnostics from './diagnostics.ts';
@@ -40,10 +44,12 @@ export class Warnings {
     void this.#warn(`values ${subjectOf(request)}`, ({ unstorableWarning }) => unstorableWarning(request));
   }
 
-  /** Without a warning, the developer would not notice that the mutation shows no effect offline (A53). */
-  mutationTried(request: ClientRequest, holes: readonly GraphQLFormattedError[]): void {
-    const reasons = holes.filter(({ extensions }) => extensions?.option === 'deviceClaims');
-    if (reasons.length > 0) void this.#warn(subjectOf(request), ({ effectWarning }) => effectWarning(request, reasons));
+  /** Online, the server's answer hides that the device could not run a mutation. */
+  mutationTried(request: ClientRequest, operation: QueuedOperation, trial: Trial): void {
+    if (!this.#isOn || trial.kind === 'answered') return;
+    // This cannot wait for the chunk, because the mutation will have changed the rows by then.
+    const tried = { request, trial, hasEffect: this.#session.shown.engine?.hasEffect(operation) === true };
+    void this.#warn(subjectOf(request), ({ mutationWarning }) => mutationWarning(this.#session, tried));
   }
 
   /** A client that reads another claim than the server may take two users for one. */
@@ -61,7 +67,7 @@ export class Warnings {
         void this.#warn(name, ({ unreadableHint }) => unreadableHint(name));
   }
 
-  async #warn(subject: string, check: (loaded: Diagnostics) => string | Promise<string | undefined>): Promise<void> {
+  async #warn(subject: string, check: (loaded: Diagnostics) => MaybePromise<string | undefined>): Promise<void> {
     if (!this.#isOn || this.#subjects.has(subject) || this.#subjects.size >= mostWarnings) return;
     this.#subjects.add(subject);
     const loaded = await this.#chunk.load().catch(() => undefined);

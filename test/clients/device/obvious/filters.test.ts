@@ -94,7 +94,7 @@ const collections = t.defineCollections(
           type: ['Thing'],
           args: { group: f.arg.string({ required: true }), at: f.arg.int({ required: true }) },
           // The filters go beyond the types of `find`, as those of an app in JavaScript may.
-          resolve: shared(resolvers.Query.pick as never),
+          resolve: shared(resolvers.Query.pick as () => never),
         }),
       );
     },

@@ -88,17 +88,19 @@ export const resolvers = {
   },
 } satisfies presentLanguage.Resolvers<ReturnType<typeof modelIn>>;
 
+type Page = Partial<ReturnType<typeof resolvers.Query.countFirst> & ReturnType<typeof resolvers.Topic.thread>>;
+
 const definitionsIn = (t: typeof presentLanguage) =>
   t.defineCollections(modelIn(t), {
     extend(builder, { shared }) {
       const { Query, Topic, Mutation } = resolvers;
-      const page = builder.objectRef<object>('Page').implement({
+      const page = builder.objectRef<Page>('Page').implement({
         fields: (f) => ({
-          rows: f.field({ type: ['Topic'] }),
-          replies: f.field({ type: ['Reply'] }),
-          total: f.int(),
-          open: f.int(),
-          hasMore: f.boolean(),
+          rows: f.expose('rows', { type: ['Topic'], nullable: true }),
+          replies: f.expose('replies', { type: ['Reply'], nullable: true }),
+          total: f.exposeInt('total', { nullable: true }),
+          open: f.exposeInt('open', { nullable: true }),
+          hasMore: f.exposeBoolean('hasMore', { nullable: true }),
         }),
       });
       builder.queryFields((f) => ({

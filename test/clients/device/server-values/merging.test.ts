@@ -307,7 +307,7 @@ describe('a developer', () => {
       { sync: withMemberships },
       [/read rule of memberships/, /Mixed would fail offline.*digest.*people/s],
     ],
-    ['development', { autoSync: true }, []],
+    ['development', { autoSync: true }, [/Mixed would be stale offline.*digest.*loud/s]],
     ['production', { sync: withMemberships }, []],
   ])('is warned once of what would fail offline, in %s with %j', async (mode, options, expected) => {
     const { device, world } = await openChat();
