@@ -1,5 +1,5 @@
 /** The types of `serverResolvers`, which follow from the definitions. */
-import type { GraphQLResolveInfo } from 'graphql';
+import type { GraphQLFieldExtensions, GraphQLResolveInfo } from 'graphql';
 import type { DocumentOf, ExtensionTools, MutationTools, OperationContext, Reader, Sources } from './extension.ts';
 
 type WithoutContext<Tool> = Tool extends (context: OperationContext, ...rest: infer Rest) => infer Result
@@ -30,7 +30,13 @@ type Resolver<Parent, Context> = {
   resolve(parent: Parent, args: never, context: Context, info: GraphQLResolveInfo): unknown;
 }['resolve'];
 
-type Fields<Parent, Context> = Readonly<Record<string, Resolver<Parent, Context>>>;
+/** Without `resolve`, the options are for the field's shared resolver. */
+interface WithOptions<Parent, Context> {
+  readonly resolve?: Resolver<Parent, Context>;
+  readonly extensions?: GraphQLFieldExtensions<Parent, Context>;
+}
+
+type Fields<Parent, Context> = Readonly<Record<string, Resolver<Parent, Context> | WithOptions<Parent, Context>>>;
 
 interface Subscriber<Context> {
   readonly subscribe: Resolver<unknown, Context>;

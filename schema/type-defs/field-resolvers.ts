@@ -35,10 +35,17 @@ export const fixedFields: readonly string[] = ['_id', '_pending'];
 export type Resolutions = ReadonlyMap<Field, Resolution>;
 
 /** Adds a fault to the scope for each field that nothing resolves. */
-export const resolutionsOf = (types: readonly GraphQLObjectType[], scope: FieldScope): Resolutions =>
-  new Map(
-    types.flatMap((type) => Object.values(type.getFields()).map((field) => [field, resolutionOf(type, field, scope)])),
-  );
+export function resolutionsOf(types: readonly GraphQLObjectType[], scope: FieldScope): Resolutions {
+  const resolutions = new Map<Field, Resolution>();
+  for (const type of types) {
+    for (const field of Object.values(type.getFields())) {
+      const resolution = resolutionOf(type, field, scope);
+      const extensions = { ...scope.maps.extensionsOf(type, field.name), ...resolution.extensions };
+      resolutions.set(field, { ...resolution, extensions });
+    }
+  }
+  return resolutions;
+}
 
 function resolutionOf(type: GraphQLObjectType, field: Field, scope: FieldScope): Resolution {
   const { sdl, definitions, maps, faults } = scope;

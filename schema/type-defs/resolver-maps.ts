@@ -34,6 +34,8 @@ function functionIn(owner: unknown, name: string): (ServerResolver & SharedResol
   return isResolver(member) ? member : undefined;
 }
 
+const resolverIn = (given: unknown) => (isResolver(given) ? given : functionIn(given, 'resolve'));
+
 export class ResolverMaps {
   readonly #own: OwnSchema;
   readonly #sdl: GraphQLSchema;
@@ -63,13 +65,17 @@ export class ResolverMaps {
       return subscribe && { kind: 'subscription', subscribe, resolve: functionIn(given, 'resolve') };
     }
     for (const owner of [type, ...type.getInterfaces()]) {
-      const ofServer = this.#member(serverResolvers, owner, field);
-      const resolve = isResolver(ofServer) ? ofServer : functionIn(ofServer, 'resolve');
+      const resolve = resolverIn(this.#member(serverResolvers, owner, field));
       if (resolve) return { kind: 'server', resolve };
       const shared = this.#member(resolvers, owner, field);
       if (isResolver(shared)) return { kind: 'shared', resolve: shared };
     }
     return undefined;
+  }
+
+  /** Options such as `cost` or `maySkip`. Only the server needs them, so they stand in `serverResolvers` for any field. */
+  extensionsOf(type: GraphQLObjectType, field: string): object {
+    return Object(memberOf(this.#member(this.#own.serverResolvers, type, field), 'extensions'));
   }
 
   /** The function `__resolveType` or `__isTypeOf` of a type. */
@@ -122,11 +128,13 @@ export class ResolverMaps {
     if (type === this.#sdl.getSubscriptionType())
       return functionIn(given, 'subscribe') ? undefined : 'pass { subscribe }, and perhaps resolve';
     if (mapName === 'serverResolvers')
-      return isResolver(given) || functionIn(given, 'resolve') ? undefined : 'pass a function';
+      return resolverIn(given) || memberOf(given, 'extensions')
+        ? undefined
+        : 'pass a function, or { resolve, extensions }';
     if (!isResolver(given)) return 'pass a function';
     if (given.constructor.name === 'AsyncFunction')
       return 'a shared resolver is synchronous, as its tools are: remove async, or move it to serverResolvers';
-    const isTwice = this.#member(this.#own.serverResolvers, type, field) !== undefined;
+    const isTwice = resolverIn(this.#member(this.#own.serverResolvers, type, field)) !== undefined;
     if (!isTwice || type === this.#sdl.getMutationType()) return undefined;
     return 'serverResolvers has it too, which only a mutation may: remove one of them';
   }

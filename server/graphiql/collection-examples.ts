@@ -12,7 +12,7 @@ import { jsonFromValue } from '../../replica/values/json.ts';
 import { formatKeypath } from '../../replica/values/keypath.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 import type { OperationExample } from '../../resolvers/inspection.ts';
-import { appSchema, namesOf } from '../../schema/app-schema.ts';
+import { appSchema, hidesGeneratedApi, namesOf } from '../../schema/app-schema.ts';
 import {
   EnumValue,
   type Input,
@@ -66,7 +66,8 @@ export function examplesOf(subject: Subject): readonly OperationExample[] {
   const { schema, definition } = subject;
   const calls = callsOf(subject);
   const isTyped = definition !== undefined && definition.api !== false;
-  const isForAdmin = !isTyped && (definition !== undefined || appSchema(schema) !== schema);
+  const isHidden = !isTyped && (definition !== undefined || appSchema(schema) !== schema);
+  const isForAdmin = isHidden || hidesGeneratedApi(schema);
   return (['list', 'get', 'watch', 'create', 'update', 'remove'] as const).map((verb) => {
     const noun = verb === 'list' || verb === 'watch' ? (definition?.plural ?? 'documents') : definition?.type;
     const query = withVariables(schema, capitalised(verb) + capitalised(noun ?? 'document'), calls[verb], isTyped);

@@ -10,7 +10,7 @@ import Negotiator from 'negotiator';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { appSchema } from '../../schema/app-schema.ts';
 import { commonExamples, type Example, sampleExamples } from './examples.ts';
-import { ownExamples, withoutCollections } from './own-examples.ts';
+import { ownExamples, withOwnSchema, withoutCollections } from './own-examples.ts';
 import { graphiqlPage } from './page.ts';
 
 interface Page {
@@ -34,7 +34,8 @@ export function examplesFor(schema: GraphQLSchema, { collections }: Definitions)
       );
   // A user's name may have taken the place of a built-in one.
   const valid = first.filter(isValid);
-  return [...(valid.length > 0 ? valid : [withoutCollections]), ...commonExamples].filter(isValid);
+  const fallback = isValid(withoutCollections) ? withoutCollections : withOwnSchema;
+  return [...(valid.length > 0 ? valid : [fallback]), ...commonExamples].filter(isValid);
 }
 
 async function makePage(examples: readonly Example[]): Promise<Page> {

@@ -29,6 +29,16 @@ query Viewer {
 `,
 };
 
+/** For a schema without the generated API. */
+export const withOwnSchema: Example = {
+  query: `${welcome}
+# The book at the left lists your queries.
+query Start {
+  __typename
+}
+`,
+};
+
 /** The three tabs tell one story, so they prefer a collection for which a document can be made up. */
 export function ownExamples(schema: GraphQLSchema, collections: readonly CollectionDefinition[]): readonly Example[] {
   const callsFor = (definition?: CollectionDefinition) =>

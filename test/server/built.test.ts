@@ -1,7 +1,7 @@
 /** The bundled server, as a process: what it loads, and what a bundle could break. */
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -80,6 +80,15 @@ it('A plain server starts and answers with few files, and without the libraries 
   ]);
   expect(server.ownFiles().length).toBeLessThan(30);
   expect(server.ownFiles().reduce((sum, path) => sum + statSync(path).size, 0)).toBeLessThan(4_500_000);
+});
+
+it('A server without typeDefs does not load the code that serves them', async () => {
+  await using server = await startServer();
+  const servesTypeDefs = (path: string) => readFileSync(path, 'utf8').includes('function readTypeDefs(');
+  const chunks = readdirSync(join(root, 'dist/chunks')).map((name) => join(root, 'dist/chunks', name));
+
+  expect(chunks.filter(servesTypeDefs)).toHaveLength(1);
+  expect(server.ownFiles().filter(servesTypeDefs)).toEqual([]);
 });
 
 it('The first request for a feature loads its libraries', async () => {

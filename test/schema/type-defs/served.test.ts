@@ -1,7 +1,11 @@
 /** An app's SDL and resolver maps, at a real server and on a device. */
 import { buildClientSchema, buildSchema, findBreakingChanges, getIntrospectionQuery, parse } from 'graphql';
 import { describe, expect, it } from 'vitest';
+import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
+import { appSchema } from '../../../schema/app-schema.ts';
+import { loadSchema } from '../../../schema/load-schema.ts';
+import { examplesFor } from '../../../server/graphiql/graphiql.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { collections, forum, moreTypeDefs, resolvers, seed, typeDefs } from './forum.ts';
@@ -152,6 +156,50 @@ describe('resolvers', () => {
     });
   });
 
+  it.each([
+    [{}, 1],
+    [{ maySkip: true }, 0],
+  ])('take the extensions %j from serverResolvers', async (extensions, refused) => {
+    const vote = (_, { id }, { get, update }) =>
+      get('topics', id) ? update('topics', id, { increment: { score: 1 } }) : null;
+    const own = { Query: { hi: () => 'hi' }, Mutation: { vote } };
+    await using site = await openForum({
+      typeDefs: 'type Topic { score: Int } type Query { hi: String } type Mutation { vote(id: ID!): Topic }',
+      resolvers: own,
+      serverResolvers: { Mutation: { vote: { extensions } } },
+    });
+    const phone = await site.user('ann').device({ sync: [{ collection: 'topics' }], resolvers: own });
+    await phone.goOffline();
+
+    expect((await phone.execute('mutation { vote(id: "tides") { score } }')).data).toEqual({ vote: { score: 1 } });
+
+    await site.admin.execute('mutation { removeTopic(id: "tides") { ids } }');
+    await phone.goOnline();
+
+    expect(phone.client.status.get().refused).toHaveLength(refused);
+  });
+
+  it('queue a mutation that is in both maps, and the server runs its own', async () => {
+    const shown = {
+      ...resolvers,
+      Mutation: {
+        ...resolvers.Mutation,
+        rename: (_, { name }, { update }) => !!update('members', 'ann', { set: { name: `${name}?` } }),
+      },
+    };
+    await using site = await openForum({ resolvers: shown });
+    const phone = await site.user('ann').device({ sync: [{ collection: 'members' }], resolvers: shown });
+    const nameNow = async () => (await phone.execute('{ member(id: "ann") { name } }')).data.member.name;
+    await phone.goOffline();
+    await phone.execute('mutation { rename(name: "Anna") }');
+
+    expect(await nameNow()).toBe('Anna?');
+
+    await phone.goOnline();
+
+    expect(await nameNow()).toBe('Anna');
+  });
+
   it('obey the rules of their caller', async () => {
     await using site = await openForum();
 
@@ -270,6 +318,43 @@ describe('api: { generated: false }', () => {
     expect(codesOf(refused)).toEqual(['NOT_SYNCED']);
     expect(voted.data).toEqual({ vote: { score: 1 } });
     expect(await scoreAt(site)).toBe(1);
+  });
+
+  it('lets a device queue a file, and number a document offline', async () => {
+    const access = { read: t.signedIn, create: t.through(['add'], t.signedIn) };
+    const photos = t.collection('Photo', { number: t.sequence({ reserve: 5 }), file: t.attachment() }, { access });
+    const own = {
+      Photo: { id: ({ number }) => number, url: ({ file }, _, { fileUrl }) => fileUrl(file) },
+      Query: { photo: (_, { id }, { find }) => find('photos', { where: { number: { eq: id } } })[0] },
+      Mutation: { add: (_, { file }, { upsert }) => upsert('photos', { file }) },
+    };
+    const sdl = `scalar Upload type Photo { id: Int!, url: String! }
+      type Query { photo(id: Int!): Photo } type Mutation { add(file: Upload!): Photo! }`;
+    await using site = await createTestSite({
+      collections: t.defineCollections({ photos }, { typeDefs: sdl, resolvers: own, api: { generated: false } }),
+    });
+    const bob = site.user('bob');
+    const phone = await site.user('ann').device({ autoSync: true, resolvers: own });
+    const read = 'query ($id: Int!) { photo(id: $id) { url } }';
+    await phone.goOffline();
+    const added = await phone.execute('mutation ($file: Upload!) { add(file: $file) { id } }', {
+      file: new File(['tide'], 'a.txt'),
+    });
+    await phone.restart();
+
+    expect(added.data).toEqual({ add: { id: 1 } });
+    expect(await (await fetch((await phone.execute(read, { id: 1 })).data.photo.url)).text()).toBe('tide');
+
+    await phone.goOnline();
+
+    expect(await (await bob.fetch((await bob.execute(read, { id: 1 })).data.photo.url)).text()).toBe('tide');
+  });
+
+  it('gives GraphiQL a tab that runs', async () => {
+    const definitions = checkDefinitions(forum());
+    const schema = appSchema(await loadSchema(definitions, expect.fail));
+
+    expect(examplesFor(schema, definitions)).toEqual([{ query: expect.stringContaining('query Start') }]);
   });
 
   it('leaves the stored fields to a type that only extend names', async () => {
