@@ -7,7 +7,7 @@ import { proposalOfSchema } from '../../cli/infer/sdl/proposal.ts';
 import { readSchemaFile } from '../../cli/infer/sdl/schema-files.ts';
 import { inferLimits } from '../../common/limits/commands.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { buildSchema } from '../../schema/schema.ts';
+import { loadSchema } from '../../schema/load-schema.ts';
 import { blocksOf } from '../guide/pages.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { startCommand } from './start-script.ts';
@@ -23,28 +23,31 @@ async function saved(name: string, content: string | Uint8Array): Promise<string
   return join(folder.path, name);
 }
 
-/** Every proposal must load, and give a valid schema. */
-async function proposed(sdl: string) {
-  const proposal = proposalOfSchema([new Source(sdl, 'schema.graphql')]);
-  const { collections } = await loadDefinitions(await saved('collections.ts', proposal.definitions)).then((loaded) => {
-    buildSchema(loaded);
-    return loaded;
-  });
-  const notes = proposal.notes.join('\n').replaceAll('\n    ', ' ');
+/** Takes the next step that the proposal prints. The server refuses to start if a field has no resolver and no value. */
+async function proposed(types: string) {
+  const sdl = /query/i.test(types) ? types : `${types} type Query { ping: Int }`;
+  const { definitions: source, notes: lines } = proposalOfSchema([new Source(sdl, 'schema.graphql')]);
+  const notes = lines.join('\n').replaceAll('\n    ', ' ');
+  const resolvers = notes.split('resolvers for: ')[1]?.match(/\w+\.\w+/g) ?? [];
+  const maps = resolvers
+    .map((name) => name.split('.'))
+    .map(([type, field]) => `(resolvers.${type} ??= {}).${field} = () => null;`);
+  const options = `{ typeDefs: ${JSON.stringify(sdl)}, resolvers, api: { generated: false } }`;
+  const served = source.replace(
+    /export default .*/,
+    `const resolvers = {}; ${maps.join('')} export default defineCollections(collections, ${options});`,
+  );
+  const definitions = await loadDefinitions(await saved('collections.ts', served));
+  await loadSchema(definitions, () => {});
+  const { collections } = definitions;
   const fields = Object.fromEntries(collections.map((one) => [one.type, one.fields]));
-  return {
-    source: proposal.definitions,
-    collections,
-    fields,
-    notes,
-    resolvers: notes.split('resolvers for: ')[1]?.split(', '),
-  };
+  return { source, collections, fields, notes, resolvers };
 }
 
 it('stores the types with an id or a query, and no root, payload, connection or edge', async () => {
   const { collections, notes } = await proposed(`
     schema { query: Root, mutation: Writes }
-    type Root { id: ID!, posts: PostConnection, books: BookPage, tag(slug: String): Tag, stats: Stats, tests: [TestResult] }
+    type Root { id: ID!, posts: PostConnection, books: BookPage, tag(slug: String): Tag, stats: Stats, tests: [TestResult], feed(skip: Int): Feed }
     type Writes { remove: RemovePayload, signIn: Session }
     type Post { id: ID!, title: String }
     type PostConnection { edges: [PostEdge], pageInfo: PageInfo }
@@ -56,12 +59,13 @@ it('stores the types with an id or a query, and no root, payload, connection or 
     type TestResult { id: ID! }
     type Stats { posts: Int }
     type RemovePayload { id: ID! }
-    type Session { token: String }`);
+    type Session { token: String }
+    type Feed { id: ID!, posts: [Post], count: Int }`);
 
   expect(collections.map(({ name }) => name)).toEqual(['posts', 'books', 'tags', 'testResults']);
   expect(notes.match(/\d+: \w+(?= is not stored)/g)).toEqual([
     ...['6: PostConnection', '7: PostEdge', '8: PageInfo', '9: BookPage'],
-    ...['13: Stats', '14: RemovePayload', '15: Session'],
+    ...['13: Stats', '14: RemovePayload', '15: Session', '16: Feed'],
   ]);
   expect(collections.map(({ access }) => access)).toEqual([undefined, undefined, undefined, undefined]);
 });
@@ -75,7 +79,9 @@ it('finds kinds, enums, lists and embedded objects, also in extensions', async (
     type Address { city: String!, floor: Int }
     type Hours { day: Int!, shop: Shop }
     type Menu { children: [Menu] }
-    type Mutation { setLogo(file: Upload!): Shop @hasRole(role: "admin") }`);
+    type Mutation { setLogo(file: Upload!): Shop @hasRole(role: "admin") }
+    scalar DateTime scalar EmailAddress scalar Point scalar Upload
+    directive @hasRole(role: String) on FIELD_DEFINITION`);
 
   expect(fields.Shop).toMatchObject({
     name: { kind: 'string', required: true },
@@ -103,17 +109,17 @@ it('pairs references with their reverse sides, and lists the fields that need a 
     type User { id: ID!, posts: [Post], favorites: [Post], assignedPosts: [Post], profile: Profile, avatar(size: Int): String }
     type Profile { id: ID!, user: User! }
     type Post {
-      id: ID!, author: User!, assignee: User, tags: [Tag], comments(first: Int): CommentConnection
+      id: ID!, author: User!, authorId: ID!, assignee: User, tags: [Tag], comments(first: Int): CommentConnection
       commentCount: Int, likedByMe: Boolean, subject: Subject
     }
     type Tag { id: ID!, posts(first: Int): [Post] }
-    type Comment { id: ID!, post: Post, parent: Comment, replies: [Comment] }
+    type Comment { id: ID!, postId: ID, parent: Comment, replies: [Comment] }
     type CommentConnection { nodes: [Comment] }
     union Subject = User | Tag`);
 
   expect(fields).toMatchObject({
     User: { favorites: { kind: 'setOf', of: { to: 'posts', reverse: undefined } } },
-    Profile: { user: { to: 'users', reverse: undefined } },
+    Profile: { user: { to: 'users', reverse: 'profile' } },
     Post: {
       author: { to: 'users', reverse: 'posts', required: true },
       assignee: { reverse: 'assignedPosts' },
@@ -123,7 +129,7 @@ it('pairs references with their reverse sides, and lists the fields that need a 
   });
   expect(Object.keys(fields.Post ?? {})).toEqual(['author', 'assignee', 'tags']);
   expect(resolvers).toEqual([
-    ...['Query.me', 'User.profile', 'User.avatar'],
+    ...['Query.me', 'User.avatar'],
     ...['Post.comments', 'Post.commentCount', 'Post.likedByMe', 'Post.subject', 'Tag.posts'],
   ]);
 });
@@ -135,8 +141,8 @@ it('numbers the documents of a type whose id is an Int', async () => {
 
   expect(source).toContain('number: sequence({ reserve: 20 })');
   expect(source).toContain('number2: sequence({ reserve: 20 })');
-  expect(notes).toContain(':1: Ticket.id is an Int');
-  expect(resolvers).toEqual(['Ticket.id', 'Seat.id']);
+  expect(notes).toContain(':1: Ticket.id is a number');
+  expect(resolvers).toEqual(['Query.ping', 'Ticket.id', 'Seat.id']);
 });
 
 it('finds other names only where a definition cannot have those of the schema', async () => {
@@ -145,7 +151,7 @@ it('finds other names only where a definition cannot have those of the schema', 
     type Form { id: ID!, order: FormOrder, input: Meta }
     enum FormOrder { FIRST }
     type Meta { a: Int }
-    type Forms { id: ID! }
+    type Forms { id: ID!, token: Token }
     type News { id: ID! }
     type Token { id: ID! }
     type user_role { id: ID! }`);
@@ -194,7 +200,7 @@ it('prints what the guide shows, reads several files, and names the place of a s
     [[file], [file, more], [file, broken]].map((files) => startCommand('infer', ...files).ended),
   );
 
-  expect(one?.stdout.replaceAll(`${folder.path}/`, '')).toBe(output);
+  expect(one?.stdout.replaceAll(`${folder.path}/`, '').replaceAll('\n//     ', ' ')).toBe(output);
   expect(one?.stderr).toContain('Write resolvers for: ');
   expect(two?.stdout).toContain('slug: string(),');
   expect(three).toMatchObject({

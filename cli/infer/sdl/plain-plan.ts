@@ -1,7 +1,8 @@
 /** Proposes collections for an SDL that the app will serve as its `typeDefs`. It grants no access. */
 
+import { capitalised } from '../../../definitions/names.ts';
 import { withoutId } from '../../client/fields.ts';
-import { pluralOf } from '../names.ts';
+import { isReserved, pluralOf } from '../names.ts';
 import { fieldNameIn, Namespace, unusedIn } from './namespace.ts';
 import { type Link, linksOf } from './plain-references.ts';
 import type { Plan, PlannedCollection, PlannedField, Report, Shape } from './plan.ts';
@@ -20,8 +21,9 @@ export function plainPlan(schema: Schema, report: Report): Plan {
   if (collections.size === 0)
     throw new Error('no type has an id or is listed by a query, so there is nothing to define: name all schema files');
   const context = { schema, collections, names, report };
-  for (const root of Object.values(schema.roots))
-    for (const { name } of fieldsOf(schema.types.get(root))) report.resolvers.add(`${root}.${name}`);
+  // A map of resolvers has the usual names of the root types, whatever the schema calls them.
+  for (const [operation, root] of Object.entries(schema.roots))
+    for (const { name } of fieldsOf(schema.types.get(root))) report.resolvers.add(`${capitalised(operation)}.${name}`);
   const links = linksOf(context);
   for (const [type, collection] of collections) new FieldPlanner(type, collection, links, context).plan();
   reportUnstored(context);
@@ -69,20 +71,20 @@ class FieldPlanner {
   }
 
   #planId(field: SchemaField): void {
-    if (field.type !== 'Int') return;
+    if (field.name !== 'id' || (field.type !== 'Int' && field.type !== 'Float')) return;
     const name = unusedIn(this.#type, 'number');
     this.#collection.fields.set(name, { shape: { kind: 'sequence' } });
     this.#needsResolver(field);
-    this.#hint(field, `is an Int, but an _id is a string. Resolve it to ${name}, and find documents by that field.`);
+    this.#hint(field, `is a number, but an _id is a string. Resolve it to ${name}, and find documents by that field.`);
   }
 
   #planLink(field: SchemaField, link: Link): void {
     if (field.parameters.length > 0 || rowsOf(this.#context.schema, field).isPaged) this.#needsResolver(field);
-    if (link.kind === 'computed') this.#leaveOut(field, `${field.type} stores the reference`);
-    if (link.kind === 'computed' || link.kind === 'reverse') return;
     const { collections } = this.#context;
+    if (collections.get(link.to)?.type !== link.to.name) this.#needsResolver(field);
+    if (link.kind === 'reverse') return;
     const name = fieldNameIn(this.#type, link.name, true);
-    if (name !== link.name || link.name !== field.name) this.#needsResolver(field);
+    if (name !== link.name) this.#needsResolver(field);
     const reference: Shape = { kind: 'reference', to: collections.get(link.to)?.name ?? '', reverse: link.reverse };
     const shape: Shape = link.kind === 'one' ? reference : { kind: 'setOf', of: reference };
     this.#collection.fields.set(name, { shape, required: link.kind === 'one' && field.isNonNull });
@@ -91,7 +93,18 @@ class FieldPlanner {
     this.#hint(field, `is a set of references, which keeps no order. ${remedy}`);
   }
 
+  /** A reference shows its id as `authorId`, and a set of references its ids as `tagsIds`. */
+  #isShownId({ name, type, lists, parameters }: SchemaField): boolean {
+    if ((type !== 'ID' && type !== 'String') || parameters.length > 0) return false;
+    const [, stem = '', plural] = /^(.+)Id(s)?$/.exec(name) ?? [];
+    const field = this.#type.fields.get(stem);
+    const kind = field && this.#links.get(field)?.kind;
+    if (isReserved(stem, true)) return false;
+    return plural === undefined ? kind === 'one' && lists === 0 : kind === 'many' && lists === 1;
+  }
+
   #planValue(field: SchemaField): void {
+    if (this.#isShownId(field)) return;
     const reason = this.#whyComputed(field);
     if (reason !== undefined) {
       this.#leaveOut(field, reason);

@@ -1,5 +1,5 @@
 /** Guesses how the fields between stored types pair up, and which side of each pair stores the id. */
-import { idsField, singularField } from '../../../definitions/names.ts';
+import { idField, idsField, singularField } from '../../../definitions/names.ts';
 import { looseName, withoutId } from '../../client/fields.ts';
 import { isReserved, pluralOf } from '../names.ts';
 import { fieldsOf, type SchemaField, type SchemaType } from './schema.ts';
@@ -8,9 +8,7 @@ import { rowsOf } from './stored-types.ts';
 
 export type Link =
   | { readonly kind: 'one' | 'many'; readonly name: string; readonly to: SchemaType; readonly reverse?: string }
-  | { readonly kind: 'reverse' }
-  /** The other side of a one-to-one pair has the id. */
-  | { readonly kind: 'computed' };
+  | { readonly kind: 'reverse'; readonly to: SchemaType };
 
 /** A field that leads to a stored type. */
 interface End {
@@ -45,7 +43,7 @@ export function linksOf(context: Context): ReadonlyMap<SchemaField, Link> {
       const others = opposites(list);
       const [back, rival] = others.filter((other) => fits(list, other, others));
       if (back === undefined || rival !== undefined) continue;
-      links.set(list.field, { kind: 'reverse' });
+      links.set(list.field, { kind: 'reverse', to: list.to });
       links.set(back.field, { ...storing(back), reverse: list.name });
       if (fits === isUsualPair) continue;
       const guess = `${list.owner.name}.${list.name} is taken for the reverse of ${back.owner.name}.${back.name}.`;
@@ -54,8 +52,9 @@ export function linksOf(context: Context): ReadonlyMap<SchemaField, Link> {
   }
   for (const end of ends) {
     if (links.has(end.field)) continue;
-    const isComputed = opposites(end).some((other) => keepsIdOfPair(other, end));
-    links.set(end.field, isComputed ? { kind: 'computed' } : storing(end));
+    const keeper = opposites(end).find((other) => keepsIdOfPair(other, end));
+    links.set(end.field, keeper === undefined ? storing(end) : { kind: 'reverse', to: end.to });
+    if (keeper !== undefined) links.set(keeper.field, { ...storing(keeper), reverse: end.name });
   }
   return links;
 }
@@ -78,7 +77,7 @@ function endsOf({ schema, collections }: Context): readonly End[] {
       // An `Int` is the target's number, and not its `_id`.
       if (field.type !== 'ID' && field.type !== 'String') return [];
       const target = byLooseName.get(looseName(name));
-      const isShownSo = field.name === `${name}Id` && !isReserved(name, true);
+      const isShownSo = field.name === idField(name) && !isReserved(name, true);
       return target === undefined || target === owner || !isShownSo ? [] : { owner, field, name, to: target, isList };
     }),
   );
@@ -111,6 +110,7 @@ function isManyToMany(list: End, back: End, others: readonly End[]): boolean {
 /** Of `User.profile` and `Profile.user`, the side that cannot be without the other stores the id. */
 function keepsIdOfPair(one: End, other: End): boolean {
   if (one.isList || other.isList) return false;
+  if (other.name !== other.field.name || isReserved(other.name, true)) return false;
   if (!isNamedAfterTarget(one) || !isNamedAfterTarget(other)) return false;
   return one.field.isNonNull || !other.field.isNonNull;
 }

@@ -5,6 +5,8 @@ const pageName = /(?:Connection|Edge|PageInfo)$/;
 const payloadName = /(?:Payload|Response|Result|Output|Error|Success)$/;
 const pagingField = /count|total|cursor|^has[A-Z]|page|token|offset|limit|^(?:next|prev)|^(?:ok|success|errors?)$/i;
 
+const pagingArgument = /^(?:first|last|skip|take|limit|offset|page|cursor|after)$/;
+
 const hasWrapperName = ({ name }: SchemaType): boolean => pageName.test(name) || payloadName.test(name);
 
 export const idFieldOf = (type: SchemaType): SchemaField | undefined => type.fields.get('id') ?? type.fields.get('_id');
@@ -16,14 +18,20 @@ export function objectTypeOf(schema: Schema, field: SchemaField): SchemaType | u
   return type?.kind === 'object' && !isRoot(schema, type) ? type : undefined;
 }
 
+/** Some APIs give a page an id for the client's cache, as in `feed(skip: Int): Feed`. */
+function isPagedByQuery({ types, roots }: Schema, { name }: SchemaType): boolean {
+  const isPaged = ({ parameters }: SchemaField) => parameters.some((one) => pagingArgument.test(one.name));
+  return fieldsOf(types.get(roots.query)).some((query) => query.type === name && query.lists === 0 && isPaged(query));
+}
+
 /** The field with the rows of a connection, an edge or a page; undefined for any other type. */
 function contentOf(schema: Schema, type: SchemaType): SchemaField | undefined {
-  if (idFieldOf(type) !== undefined) return undefined;
+  if (idFieldOf(type) !== undefined && !isPagedByQuery(schema, type)) return undefined;
   const relay = type.fields.get('nodes') ?? type.fields.get('edges') ?? type.fields.get('node');
   if (relay !== undefined) return relay;
   const [content, other] = fieldsOf(type).filter((field) => {
     const isRows = field.lists > 0 && objectTypeOf(schema, field) !== undefined && !/^errors$/.test(field.name);
-    return isRows || !pagingField.test(field.name);
+    return isRows || (field !== idFieldOf(type) && !pagingField.test(field.name));
   });
   if (content === undefined || other !== undefined) return undefined;
   // One list alone may be an embedded object, as in `Menu { entries }`.
