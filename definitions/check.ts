@@ -7,6 +7,7 @@ import { isSecretCollection, secretPrefix } from '../replica/values/collections.
 import { isRecord, type Scope, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
+import { checkOwnSchema } from './check-own-schema.ts';
 import { checkPlugins, checkPothos } from './check-plugins.ts';
 import { checkAccess, checkFieldRules } from './check-rules.ts';
 import { checkSchedules } from './check-schedules.ts';
@@ -25,7 +26,6 @@ import type {
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
 import { reservedSingulars, singularField } from './names.ts';
 import { incompleteIndexOf } from './non-null.ts';
-import { checkOwnSchema } from './own-schema.ts';
 import { connectReferences, refersOutside } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';

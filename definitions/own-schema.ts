@@ -1,5 +1,4 @@
 /** The options `typeDefs`, `resolvers` and `serverResolvers`, with which an app brings a schema of its own. */
-import { isRecord } from './check-conditions.ts';
 
 /** A parsed document of SDL. The tag `gql` keeps the text in `loc`. */
 export interface TypeDocument {
@@ -17,44 +16,4 @@ export interface OwnSchema {
   readonly typeDefs: readonly (string | TypeDocument)[];
   readonly resolvers: ResolverMap;
   readonly serverResolvers: ResolverMap;
-}
-
-const mapNames = ['resolvers', 'serverResolvers'] as const;
-
-/** Checks only the shape of the options. Whether the resolvers fit the SDL shows when the schema is built. */
-export function checkOwnSchema(options: Readonly<Record<string, unknown>>, faults: string[]): OwnSchema | undefined {
-  if (options.typeDefs === undefined) {
-    for (const name of mapNames.filter((one) => options[one] !== undefined))
-      faults.push(`${name} needs typeDefs: add the SDL of its fields, or use them in extend`);
-    return undefined;
-  }
-  const given: readonly unknown[] = [options.typeDefs].flat(Number.POSITIVE_INFINITY);
-  const typeDefs = given.filter(isSdl);
-  if (given.length === 0 || typeDefs.length < given.length)
-    faults.push('typeDefs must be SDL: a string, a document as gql or parse makes it, or a list of these');
-  return {
-    typeDefs,
-    resolvers: checkMap('resolvers', options.resolvers, faults),
-    serverResolvers: checkMap('serverResolvers', options.serverResolvers, faults),
-  };
-}
-
-function isSdl(value: unknown): value is string | TypeDocument {
-  if (typeof value === 'string') return true;
-  return isRecord(value) && value.kind === 'Document' && Array.isArray(value.definitions);
-}
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-
-function checkMap(name: string, given: unknown, faults: string[]): ResolverMap {
-  if (given === undefined) return {};
-  if (!isObject(given) || Array.isArray(given)) {
-    faults.push(`${name} must be one object, such as { Query: { me: … } }: merge a list of maps first`);
-    return {};
-  }
-  const entries: [string, unknown][] = Object.entries(given);
-  for (const [type, members] of entries)
-    if (members !== undefined && !isObject(members))
-      faults.push(`${name}.${type} must be an object with a resolver for each field`);
-  return Object.fromEntries(entries.flatMap(([type, members]) => (isObject(members) ? [[type, members]] : [])));
 }

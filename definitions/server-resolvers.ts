@@ -43,7 +43,7 @@ interface Subscriber<Context> {
   readonly resolve?: Resolver<never, Context>;
 }
 
-/** By type and field: functions that only the server runs. Use it with `satisfies`, and declare the arguments' types. */
+/** By type and field: functions that only the server runs. Use it with `satisfies`. */
 export type ServerResolvers<Collections extends Sources> = {
   readonly [Name in keyof Collections as Collections[Name]['type']]?: Fields<
     DocumentOf<Collections[Name]>,

@@ -51,6 +51,11 @@ export class OperationTurns {
     return running;
   }
 
+  /** For a source of events that is no generator: it awaits this between two events. */
+  pause(): MaybePromise<void> {
+    return this.#turns.pause('events');
+  }
+
   /** The items of a list, to be completed one after the other. Returns a promise only if the list has to wait (L70). */
   list<Item>(items: readonly Item[]): MaybePromise<readonly Item[] | PacedList<Item>> {
     this.#cost += items.length;

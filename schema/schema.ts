@@ -97,7 +97,7 @@ function withExtension(definitions: Definitions, issueToken: IssueToken, declare
     const builder = createBuilder(definitions.pothos);
     const tools = {
       ...extensionTools,
-      implement: addInterface.bind(undefined, builder),
+      implement: (addInterface<Builder['$inferSchemaTypes']>).bind(undefined, builder),
       uploadScalar: addUploadScalar.bind(undefined, builder),
       issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
     };

@@ -2,6 +2,7 @@
 import { asError } from '../../common/as-error.ts';
 import { HistoryUnavailableError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
+import type { OperationTurns } from '../operation-turns.ts';
 import { PrivateSource, type SourceListener } from '../streams.ts';
 
 /** Keeps the server from mistaking the app's payload for an event of its own. */
@@ -16,11 +17,11 @@ export class PublishedEvent {
 export const isAsyncIterable = (value: unknown): value is AsyncIterable<unknown> =>
   typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
 
-/** @param pause lets other requests run, so that an iterable without waits cannot block the server */
+/** @param turns let other requests run, so that an iterable without waits cannot block the server */
 export function publishedEvents(
   payloads: AsyncIterable<unknown>,
   field: string,
-  pause: () => Promise<void>,
+  turns: OperationTurns,
 ): PrivateSource<PublishedEvent> {
   const iterator = payloads[Symbol.asyncIterator]();
   let state: 'prepared' | 'open' | 'closed' = 'prepared';
@@ -32,7 +33,7 @@ export function publishedEvents(
 
   async function forward(listener: SourceListener<PublishedEvent>): Promise<void> {
     while (state === 'open') {
-      const [{ done, value }] = await Promise.all([iterator.next(), pause()]);
+      const [{ done, value }] = await Promise.all([iterator.next(), turns.pause()]);
       if (state !== 'open') return;
       if (done) return listener.ended(undefined);
       listener.next(new PublishedEvent(value));

@@ -4,11 +4,13 @@
  */
 import {
   BaseTypeRef,
+  type ConfigurableRef,
   type FieldMap,
   type InterfaceParam,
   MutationRef,
   ObjectRef,
   QueryRef,
+  type SchemaTypes,
   SubscriptionRef,
 } from '@pothos/core';
 import { type ApiNames, fieldKey, nameKey } from '../../definitions/api-names.ts';
@@ -123,12 +125,12 @@ export function runExtension(builder: Builder, documentTypes: readonly unknown[]
 }
 
 /** Pothos takes the interfaces of a type where the type is made, which for a collection is not in `extend`. */
-export function addInterface(
-  builder: Builder,
+export function addInterface<Types extends SchemaTypes>(
+  builder: PothosSchemaTypes.SchemaBuilder<Types>,
   type: string,
-  implemented: InterfaceParam<Builder['$inferSchemaTypes']>,
+  implemented: InterfaceParam<Types>,
 ) {
-  builder.configStore.onTypeConfig(type as 'Document', (_, ref) => {
+  builder.configStore.onTypeConfig(type as ConfigurableRef<Types>, (_, ref) => {
     if (!(ref instanceof ObjectRef)) throw new Error(`implement: ${type} is not an object type`);
     ref.addInterfaces([implemented]);
   });

@@ -1,5 +1,4 @@
 /** Decides how each field of `typeDefs` is resolved: by a shared resolver, a server resolver or a stored value. */
-import { setImmediate } from 'node:timers/promises';
 import type { GraphQLField, GraphQLFieldResolver, GraphQLObjectType, GraphQLSchema } from 'graphql';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Context } from '../../resolvers/context.ts';
@@ -29,7 +28,7 @@ export interface FieldScope {
   readonly faults: string[];
 }
 
-/** Every collection's type has these fields, and devices rely on them. An SDL may declare them, but not resolve them. */
+/** Devices rely on these fields of every collection's type. An SDL may declare them, but not resolve them. */
 export const fixedFields: readonly string[] = ['_id', '_pending'];
 
 export type Resolutions = ReadonlyMap<Field, Resolution>;
@@ -62,7 +61,7 @@ function resolutionOf(type: GraphQLObjectType, field: Field, scope: FieldScope):
   if (type === sdl.getSubscriptionType()) return fault('has no resolver: add { subscribe } to serverResolvers');
   if (type === sdl.getQueryType() || type === sdl.getMutationType())
     return fault('has no resolver: add it to resolvers, or to serverResolvers');
-  if (definition === undefined) return { extensions: { showsProperty: true } };
+  if (definition === undefined) return { extensions: { showsProperty: true, pothosExposedField: field.name } };
   const stored = storedField(field, { sdl, definitions, definition });
   return stored.kind === 'fault' ? fault(stored.problem) : ofStored(stored, field.name);
 }
@@ -90,10 +89,10 @@ function ofGiven(given: GivenResolver, name: string, contextOf: ServerContexts):
   const subscribe = bound(given.subscribe);
   const resolve = given.resolve && bound(given.resolve);
   return {
-    async subscribe(...operation) {
-      const events = await subscribe(...operation);
+    async subscribe(parent, args, context, info) {
+      const events = await subscribe(parent, args, context, info);
       if (events instanceof Source) return events;
-      if (isAsyncIterable(events)) return publishedEvents(events, name, () => setImmediate());
+      if (isAsyncIterable(events)) return publishedEvents(events, name, context.turns);
       throw new TypeError(`subscribe of ${name} must return live(…), events(…) or an async iterable`);
     },
     resolve(event, args, context, info) {

@@ -1,14 +1,18 @@
 /** Adds the types and fields of an SDL to the Pothos builder, as an app would in `extend`. */
-import type { FieldMap, InputFieldMap } from '@pothos/core';
+import type { FieldMap, InputListRef, ListRef } from '@pothos/core';
 import {
+  defaultFieldResolver,
   type GraphQLArgument,
   type GraphQLEnumType,
+  type GraphQLField,
   type GraphQLInputField,
+  type GraphQLInputObjectType,
   type GraphQLInterfaceType,
   type GraphQLNamedType,
   type GraphQLObjectType,
   type GraphQLScalarType,
   type GraphQLType,
+  type GraphQLUnionType,
   getNullableType,
   isEnumType,
   isInputObjectType,
@@ -20,146 +24,165 @@ import {
   isSpecifiedScalarType,
 } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
+import type { Context } from '../../resolvers/context.ts';
 import type { Builder } from '../builder/builder.ts';
 import { addInterface } from '../builder/views.ts';
 import { defaultOf } from '../graphql-versions.ts';
 import { addUploadScalar } from '../upload-scalar.ts';
 import { type FieldScope, fixedFields, type Resolutions } from './field-resolvers.ts';
 
-/** Pothos finds types by name at run time, but the compiler knows only the names of the built-in ones. */
-const unchecked = (value: unknown) => value as never;
+/** Pothos finds types by name at run time. These types let the compiler accept any name. */
+type AnyNames = PothosSchemaTypes.ExtendDefaultTypes<{
+  Context: Context;
+  DefaultFieldNullability: false;
+  Objects: Record<string, unknown>;
+  Inputs: Record<string, unknown>;
+  Scalars: Record<string, { Input: unknown; Output: unknown }>;
+}>;
 
-interface FieldFactory {
-  field(options: never): unknown;
-  listRef(type: never, options: never): unknown;
-}
-
-interface OutputFactory extends FieldFactory {
-  readonly arg: ((options: never) => unknown) & Pick<FieldFactory, 'listRef'>;
-}
+type OpenBuilder = PothosSchemaTypes.SchemaBuilder<AnyNames>;
+type OutputFields = Pick<PothosSchemaTypes.RootFieldBuilder<AnyNames, unknown, 'Object'>, 'field' | 'listRef' | 'arg'>;
+type InputFields = Pick<PothosSchemaTypes.InputFieldBuilder<AnyNames, 'Arg'>, 'listRef'>;
 
 /** What graphql-upload and Yoga call the scalar of files. */
 const uploadNames: readonly string[] = ['Upload', 'File'];
 
-type InputMember = GraphQLArgument | GraphQLInputField;
+interface Declaration<Node> {
+  readonly description?: string | null | undefined;
+  readonly deprecationReason?: string | null | undefined;
+  readonly astNode?: Node | null | undefined;
+}
 
-const described = ({
-  description,
-  astNode,
-}: Pick<GraphQLNamedType, 'description'> & { readonly astNode?: unknown }) => ({
+const described = <Node>({ description, deprecationReason, astNode }: Declaration<Node>) => ({
   description: description ?? undefined,
+  deprecationReason: deprecationReason ?? undefined,
   astNode: astNode ?? undefined,
 });
 
-const byName = <Member extends { readonly name: string }>(members: readonly Member[], of: (one: Member) => unknown) =>
-  Object.fromEntries(members.map((member) => [member.name, of(member)]));
+const byName = <Member extends { readonly name: string }, Made>(
+  members: readonly Member[],
+  of: (one: Member) => Made,
+) => Object.fromEntries(members.map((member) => [member.name, of(member)]));
 
 export class PothosTypes {
   readonly #builder: Builder;
+  readonly #open: OpenBuilder;
   readonly #scope: FieldScope;
   readonly #resolutions: Resolutions;
   /** In the interfaces of a collection's type, the name `Node` would mean the built-in one. */
-  readonly #interfaceRef = memoized(({ name }: GraphQLInterfaceType) => this.#builder.interfaceRef<object>(name));
+  readonly #interfaceRef = memoized(({ name }: GraphQLInterfaceType) => this.#open.interfaceRef<unknown>(name));
 
   constructor(builder: Builder, scope: FieldScope, resolutions: Resolutions) {
-    this.#resolutions = resolutions;
+    const withoutNames: object = builder;
     this.#builder = builder;
+    // The cast holds because builders differ only in the names that the compiler knows.
+    this.#open = withoutNames as OpenBuilder;
     this.#scope = scope;
+    this.#resolutions = resolutions;
   }
 
   add(type: GraphQLNamedType): void {
-    const builder = this.#builder;
-    const name = unchecked(type.name);
-    if (isSpecifiedScalarType(type)) return;
     if (isScalarType(type)) this.#addScalar(type);
     else if (isEnumType(type)) this.#addEnum(type);
     else if (isObjectType(type)) this.#addObject(type);
-    else if (isInterfaceType(type))
-      builder.interfaceType(this.#interfaceRef(type), this.#withFields(type, this.#fieldsOf(type)));
-    else if (isInputObjectType(type)) {
-      const fields = (t: FieldFactory) => this.#inputs(Object.values(type.getFields()), t, (one) => t.field(one));
-      builder.inputType(name, unchecked({ ...described(type), isOneOf: type.isOneOf, fields }));
-    } else {
-      const types = type.getTypes().map((member) => this.#scope.maps.usualName(member));
-      builder.unionType(name, unchecked({ ...described(type), types }));
-    }
+    else if (isInterfaceType(type)) this.#addInterface(type);
+    else if (isInputObjectType(type)) this.#addInput(type);
+    else this.#addUnion(type);
   }
 
   #addScalar(type: GraphQLScalarType): void {
+    if (isSpecifiedScalarType(type)) return;
     // A scalar without functions passes values as they are, which a device can do too.
     const isPlain = !this.#scope.maps.has(type);
-    if (isPlain && uploadNames.includes(type.name)) return void addUploadScalar(this.#builder, type.name);
-    const { serialize, parseValue, parseLiteral, specifiedByURL } = type;
-    const options = { ...described(type), serialize, parseValue, parseLiteral, specifiedByURL };
-    this.#builder.scalarType(unchecked(type.name), unchecked({ ...options, extensions: { isPlain } }));
+    const { name, serialize, parseValue, parseLiteral, specifiedByURL } = type;
+    const options = {
+      ...described(type),
+      serialize,
+      parseValue,
+      parseLiteral,
+      specifiedByURL,
+      extensions: { isPlain },
+    };
+    if (isPlain && uploadNames.includes(name)) addUploadScalar(this.#builder, name);
+    else this.#open.scalarType(name, options);
   }
 
   #addEnum(type: GraphQLEnumType): void {
-    const values = byName(type.getValues(), (one) => ({
-      ...described(one),
-      value: one.value,
-      deprecationReason: one.deprecationReason ?? undefined,
-    }));
-    this.#builder.enumType(type.name, unchecked({ ...described(type), values }));
+    const values = byName(type.getValues(), (one) => ({ ...described(one), value: one.value }));
+    this.#open.enumType(type.name, { ...described(type), values });
+  }
+
+  #addUnion(type: GraphQLUnionType): void {
+    const types = type.getTypes().map((member) => this.#scope.maps.usualName(member));
+    this.#open.unionType(type.name, { ...described(type), types });
+  }
+
+  #addInput(type: GraphQLInputObjectType): void {
+    this.#open.inputType(type.name, {
+      ...described(type),
+      isOneOf: type.isOneOf,
+      fields: (t) => byName(Object.values(type.getFields()), (one) => t.field(this.#input(one, t))),
+    });
+  }
+
+  #addInterface(type: GraphQLInterfaceType): void {
+    this.#open.interfaceType(this.#interfaceRef(type), {
+      ...described(type),
+      interfaces: type.getInterfaces().map(this.#interfaceRef),
+      fields: this.#fieldsOf(type),
+    });
   }
 
   #addObject(type: GraphQLObjectType): void {
-    const builder = this.#builder;
+    const builder = this.#open;
     const { sdl, definitions } = this.#scope;
     const isStored = definitions.collections.some((one) => one.type === type.name);
     const fields = this.#fieldsOf(type, isStored ? fixedFields : []);
+    const interfaces = type.getInterfaces().map(this.#interfaceRef);
     if (type === sdl.getQueryType()) builder.queryFields(fields);
     else if (type === sdl.getMutationType()) builder.mutationFields(fields);
     else if (type === sdl.getSubscriptionType()) builder.subscriptionFields(fields);
-    else if (!isStored) builder.objectType(unchecked(type.name), this.#withFields(type, fields));
+    else if (!isStored) builder.objectType(type.name, { ...described(type), interfaces, fields });
     else {
-      builder.objectFields(unchecked(type.name), fields);
-      for (const one of type.getInterfaces()) addInterface(builder, type.name, this.#interfaceRef(one));
+      builder.objectFields(type.name, fields);
+      for (const one of interfaces) addInterface(builder, type.name, one);
     }
   }
 
-  #withFields(type: GraphQLObjectType | GraphQLInterfaceType, fields: (t: OutputFactory) => FieldMap) {
-    return unchecked({ ...described(type), interfaces: type.getInterfaces().map(({ name }) => name), fields });
+  #fieldsOf(type: GraphQLObjectType | GraphQLInterfaceType, leftOut: readonly string[] = []) {
+    const fields = Object.values(type.getFields()).filter(({ name }) => !leftOut.includes(name));
+    return (t: OutputFields): FieldMap => byName(fields, (field) => this.#field(field, t));
   }
 
-  #fieldsOf(type: GraphQLObjectType | GraphQLInterfaceType, left: readonly string[] = []) {
-    const fields = Object.values(type.getFields()).filter(({ name }) => !left.includes(name));
-    return (t: OutputFactory): FieldMap => {
-      const made = byName(fields, (field) => {
-        const options = {
-          ...described(field),
-          ...this.#resolutions.get(field),
-          type: this.#typeOf(field.type, t),
-          nullable: !isNonNullType(field.type),
-          deprecationReason: field.deprecationReason ?? undefined,
-          args: this.#inputs(field.args, t.arg, t.arg),
-        };
-        return t.field(unchecked(options));
-      });
-      return unchecked(made);
+  #field(field: GraphQLField<unknown, unknown>, t: OutputFields) {
+    return t.field({
+      ...described(field),
+      resolve: defaultFieldResolver,
+      ...this.#resolutions.get(field),
+      type: this.#outputType(field.type, t),
+      nullable: !isNonNullType(field.type),
+      args: byName(field.args, (one) => t.arg(this.#input(one, t.arg))),
+    });
+  }
+
+  #input(member: GraphQLArgument | GraphQLInputField, t: InputFields) {
+    return {
+      ...described(member),
+      type: this.#inputType(member.type, t),
+      required: isNonNullType(member.type),
+      defaultValue: defaultOf(member),
     };
   }
 
-  #inputs(members: readonly InputMember[], t: Pick<FieldFactory, 'listRef'>, make: (options: never) => unknown) {
-    const made = byName(members, (member) => {
-      const options = {
-        ...described(member),
-        type: this.#typeOf(member.type, t),
-        required: isNonNullType(member.type),
-        defaultValue: defaultOf(member),
-        deprecationReason: member.deprecationReason ?? undefined,
-      };
-      return make(unchecked(options));
-    });
-    const inputs: InputFieldMap = unchecked(made);
-    return inputs;
-  }
-
-  #typeOf(type: GraphQLType, t: Pick<FieldFactory, 'listRef'>): unknown {
+  #outputType(type: GraphQLType, t: OutputFields): string | ListRef<AnyNames, Iterable<unknown>> {
     const nullable = getNullableType(type);
     if (!isListType(nullable)) return this.#scope.maps.usualName(nullable);
-    // Lists of inputs read `required`, and lists of outputs `nullable`.
-    const required = isNonNullType(nullable.ofType);
-    return t.listRef(unchecked(this.#typeOf(nullable.ofType, t)), unchecked({ required, nullable: !required }));
+    return t.listRef(this.#outputType(nullable.ofType, t), { nullable: !isNonNullType(nullable.ofType) });
+  }
+
+  #inputType(type: GraphQLType, t: InputFields): string | InputListRef<AnyNames, unknown[]> {
+    const nullable = getNullableType(type);
+    if (!isListType(nullable)) return nullable.name;
+    return t.listRef(this.#inputType(nullable.ofType, t), { required: isNonNullType(nullable.ofType) });
   }
 }

@@ -73,7 +73,7 @@ export class ResolverMaps {
     return undefined;
   }
 
-  /** Options such as `cost` or `maySkip`. Only the server needs them, so they stand in `serverResolvers` for any field. */
+  /** Options such as `cost` or `maySkip`. They stand in `serverResolvers`, also for a shared resolver. */
   extensionsOf(type: GraphQLObjectType, field: string): object {
     return Object(memberOf(this.#member(this.#own.serverResolvers, type, field), 'extensions'));
   }

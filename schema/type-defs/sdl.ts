@@ -36,7 +36,7 @@ export function documentsOf({ typeDefs }: OwnSchema): readonly DocumentNode[] {
   });
 }
 
-/** A document may come from another copy of graphql, and `gql` strips its nodes of their lines, so it is parsed anew. */
+/** The tag `gql` strips a document's nodes of their lines, so its text is parsed anew. */
 function textOf(given: string | TypeDocument): string {
   if (typeof given === 'string') return given;
   // The check of the definitions has seen that this is a document.

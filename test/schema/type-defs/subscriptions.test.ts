@@ -1,7 +1,7 @@
 /** The subscriptions and uploads of `typeDefs`, with real clients. */
 import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -49,11 +49,11 @@ it('a silent iterable is closed when its subscriber leaves', async () => {
   await using forum = await openForum();
   const open = async () => (await forum.server.run('{ openIterators }')).openIterators;
   const events = forum.subscribe('subscription { silent }');
-  await vi.waitFor(async () => expect(await open()).toBe(1), 30_000);
+  await expect.poll(open).toBe(1);
 
   await events.return();
 
-  await vi.waitFor(async () => expect(await open()).toBe(0), 30_000);
+  await expect.poll(open).toBe(0);
 });
 
 it('an iterable that fails ends its subscription, and its error is masked', async () => {
