@@ -4,7 +4,7 @@ import type { Rights } from '../access/rights.ts';
 import type { Doubts, ShowingDevice } from '../access/shown-rows.ts';
 import { sha256Hex } from '../common/sha256.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
-import type { ReservedNumbers } from './reserved-numbers.ts';
+import type { ReservedNumbers } from './constraints/reserved-numbers.ts';
 
 /** V27. The documents that an operation names by their ids, each as its collection, a space and its id. */
 export interface NamedRows {

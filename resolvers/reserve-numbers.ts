@@ -5,9 +5,9 @@ import { invariant } from '../common/invariant.ts';
 import { operationLimits } from '../common/limits/operations.ts';
 import { done } from '../replica/environment/turns.ts';
 import { fillBlock } from './constraints/constrained-writer.ts';
+import { sequenceName } from './constraints/reserved-numbers.ts';
 import { partsOf } from './constraints/sequences.ts';
 import type { Context } from './context.ts';
-import { sequenceName } from './reserved-numbers.ts';
 
 /** @throws {BadUserInputError} */
 export function checkHolder(holder: unknown, argument: string): string {

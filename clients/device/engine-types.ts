@@ -3,8 +3,8 @@
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
 import type { ShownEffects } from '../../access/shown-effects.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import type { ReservedNumbers } from '../../resolvers/constraints/reserved-numbers.ts';
 import type { NamedRows } from '../../resolvers/device-operation.ts';
-import type { ReservedNumbers } from '../../resolvers/reserved-numbers.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
 import type { AttachmentRecord, RecordFields } from '../../uploads/records/attachments.ts';
 import type { KeptValue, ServerValues } from './values/server-values.ts';

@@ -2,13 +2,13 @@
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentDraft } from '../../replica/crdt/writes.ts';
 import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
-import type { Manifest } from '../../resolvers/manifest.ts';
 import {
   NumberAssignment,
   type NumberedRow,
   type ReservedNumbers,
   sequenceName,
-} from '../../resolvers/reserved-numbers.ts';
+} from '../../resolvers/constraints/reserved-numbers.ts';
+import type { Manifest } from '../../resolvers/manifest.ts';
 import type { Trial } from './engine-types.ts';
 
 export class RowNumbers {

@@ -52,8 +52,8 @@ export interface BlockRun {
 }
 
 /**
- * @returns for `fill`, the unused numbers of the block; for `spend`, those that the documents may have. Nothing is spent
- *   unless that is all of them.
+ * @returns for `fill`, the unused numbers of the block; for `spend`, those that the documents may have. Nothing is
+ *   spent unless that is all of them.
  * @throws {UnbuiltIndexError}
  */
 export function carryOut(run: BlockRun, key: UniqueKey, order: BlockOrder): readonly number[] {

@@ -20,7 +20,10 @@ import { changedFields, changingOperations } from './unchanged-values.ts';
 /** By the writers that `constraining` has made. */
 const constraintsOf = new WeakMap<DocumentWriter, Constraints>();
 
-/** Makes the requests of a transaction keep the unique keys. @param device is the same in all calls for a transaction */
+/**
+ * Makes the requests of a transaction keep the unique keys.
+ * @param device is the same in all calls for a transaction
+ */
 export type Constrain = (requests: Requests, device?: NumberingDevice) => Requests;
 
 export function constraining(definitions: Definitions, site: OwnSite): Constrain {

@@ -1,12 +1,12 @@
-/** C28, C29. What one run of a transaction does with blocks: it fills one, or spends the numbers of a queued mutation. */
+/** C28, C29. Within one run of a transaction, fills a block or spends the numbers of a queued mutation. */
 import { NumberNotReservedError } from '../../common/errors.ts';
 import type { UniqueKey } from '../../definitions/unique-keys.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
-import { NumberAssignment, type ReservedNumbers, sequenceName } from '../reserved-numbers.ts';
 import { carryOut } from './blocks.ts';
 import type { BlockOrder, OwnSite } from './key-requests.ts';
 import { holds, idOfValues } from './key-values.ts';
 import type { LinkedKeys } from './linked-keys.ts';
+import { NumberAssignment, type ReservedNumbers, sequenceName } from './reserved-numbers.ts';
 import type { RunIndexes } from './run-indexes.ts';
 import { partsOf } from './sequences.ts';
 
@@ -83,7 +83,7 @@ export class Reservations {
     }
   }
 
-  /** This replica may lag behind the one that has filled the block, or be cut off. So it reads the log before it refuses. */
+  /** This replica may lag behind the one that has filled the block. So it reads the log before it refuses. */
   #refuse(key: UniqueKey, [number, id]: Use): void {
     const reserving = this.#reserving;
     if (reserving.hasCaughtUp) throw new NumberNotReservedError(key.collection, id, partsOf(key).name, number);

@@ -2,9 +2,9 @@
 import { BadUserInputError } from '../../common/errors.ts';
 import { reserveLimits } from '../../common/limits/unique-values.ts';
 import { isRecord } from '../../definitions/check-conditions.ts';
+import type { NumberedRow, ReservedNumbers } from '../../resolvers/constraints/reserved-numbers.ts';
 import { greatestNumber } from '../../resolvers/constraints/sequences.ts';
 import { checkHolder } from '../../resolvers/reserve-numbers.ts';
-import type { NumberedRow, ReservedNumbers } from '../../resolvers/reserved-numbers.ts';
 
 const isNumber = (number: unknown): boolean =>
   Number.isInteger(number) && Number(number) > 0 && Number(number) <= greatestNumber;

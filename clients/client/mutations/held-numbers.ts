@@ -1,8 +1,8 @@
 /** C31. Gives a mutation reserved numbers from the blocks in the storage, and has the server refill these. */
 import { reserveLimits } from '../../../common/limits/unique-values.ts';
 import { reserveDocument } from '../../../common/sync-documents.ts';
+import { type NumberedRow, sequenceName } from '../../../resolvers/constraints/reserved-numbers.ts';
 import type { Manifest } from '../../../resolvers/manifest.ts';
-import { type NumberedRow, sequenceName } from '../../../resolvers/reserved-numbers.ts';
 import { Lock } from '../../connection/lock.ts';
 import { raise } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
@@ -31,7 +31,7 @@ interface NumbersSession {
   checkWaiters(): void;
 }
 
-/** A block is refilled if less than this share of it is free. `any` also finds numbers that a restored site has lost. */
+/** A block is refilled if less than this share is free. `any` also finds numbers that a restored site has lost. */
 const refillBelow = { none: 0, half: 0.5, full: 1, any: Number.POSITIVE_INFINITY } as const;
 
 const numbersOf = (write: OutboxWrite) => operationIn(write).extensions.device.numbers?.rows ?? [];
@@ -164,7 +164,10 @@ export class HeldNumbers {
     });
   }
 
-  /** A mutation leaves the outbox with the rows that include it. So the answer lacks its numbers if it has their token. */
+  /**
+   * A mutation leaves the outbox when rows arrive that include it. The request has the token of those rows, so each
+   * used number is either still in the outbox, or missing from the answer.
+   */
   async #ask(sequence: string, size: number): Promise<Refill> {
     const { link, store, signal } = this.#session;
     const askedAt = Date.now();

@@ -1,5 +1,5 @@
-/** C29. The reserved numbers that a queued mutation gives to its new documents. The server and the device share this file. */
-import type { Path } from '../replica/values/keypath.ts';
+/** C29. The reserved numbers that a queued mutation gives to its new documents, on the device and at the server. */
+import type { Path } from '../../replica/values/keypath.ts';
 
 export interface NumberedRow {
   /** @see sequenceName */
