@@ -7,11 +7,11 @@ import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import type { Principal } from '../access/principal.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Attachments } from '../uploads/records/attachments.ts';
+import type { CountReport } from './count-report.ts';
 import type { DeviceOperation } from './device-operation.ts';
 import type { Inspection } from './inspection.ts';
 import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
-import type { CountReport } from './typed/count-report.ts';
 import type { Warnings } from './warnings.ts';
 
 /** L80. The memory that is left for subscriptions. */

@@ -10,10 +10,10 @@ import {
   isObjectType,
 } from 'graphql';
 import { withDoubles } from '../../replica/values/long-number.ts';
+import { withCounts } from '../../resolvers/counts.ts';
 import type { ManifestObject } from '../../resolvers/manifest.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { SharedContext } from '../../resolvers/shared-context.ts';
-import { withCounts } from '../../resolvers/typed/counts.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';

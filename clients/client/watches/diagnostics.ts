@@ -16,7 +16,7 @@ const nameOf = ({ document, operationName }: ClientRequest): string | undefined 
 
 const anyCounts: ServerValues = { at: (address) => (isAddressOfCount(address) ? 1 : undefined) };
 
-/** The device's answer without the server's values. `autoSync` keeps counts, so they must not hide a resolver's rows. */
+/** The answer without the server's values, except for counts: `autoSync` keeps the rows beside them live. */
 const localAnswerTo = ({ shown, autoSync }: ReadSession, request: ClientRequest) =>
   shown.query({ ...request, values: autoSync && anyCounts });
 

@@ -9,7 +9,7 @@ import { idPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
 import type { Page, PageCut, PageRequest } from '../../../replica/query/pages/page-request.ts';
-import { type CountCall, keyOfCount } from '../../../resolvers/typed/counts.ts';
+import { type CountCall, keyOfCount } from '../../../resolvers/counts.ts';
 import type { Sight } from '../../../resolvers/typed/filters.ts';
 import type { Evidence } from '../coverage.ts';
 import { type Ground, hasId, LocalReader } from '../reader.ts';

@@ -1,7 +1,7 @@
 /** V160. Where a device finds the server's number for a call of the tool `count`. */
 import { identityKey } from '../../../common/identity-key.ts';
+import type { CountCall } from '../../../resolvers/counts.ts';
 import type { SharedContext } from '../../../resolvers/shared-context.ts';
-import type { CountCall } from '../../../resolvers/typed/counts.ts';
 import type { Address, ServerValues } from './server-values.ts';
 
 /** The contexts whose readers answer a count that the rows do not cover. */

@@ -3,7 +3,7 @@ import { atOnce, done, type Steps } from '../../../replica/environment/turns.ts'
 import { idPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { Page, PageCut, PageRequest } from '../../../replica/query/pages/page-request.ts';
-import { type CountCall, keyOfCount } from '../../../resolvers/typed/counts.ts';
+import { type CountCall, keyOfCount } from '../../../resolvers/counts.ts';
 import type { LocalRequest } from '../engine-types.ts';
 import { type Ground, LocalReader, type Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';

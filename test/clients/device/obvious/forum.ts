@@ -88,20 +88,29 @@ export const resolvers = {
   },
 } satisfies presentLanguage.Resolvers<ReturnType<typeof modelIn>>;
 
-type Page = Partial<ReturnType<typeof resolvers.Query.countFirst> & ReturnType<typeof resolvers.Topic.thread>>;
+interface Page {
+  readonly rows: ReturnType<typeof resolvers.Query.found>['rows'];
+  readonly total?: number;
+  readonly open?: number;
+  readonly hasMore?: boolean;
+}
 
 const definitionsIn = (t: typeof presentLanguage) =>
   t.defineCollections(modelIn(t), {
     extend(builder, { shared }) {
       const { Query, Topic, Mutation } = resolvers;
-      const page = builder.objectRef<Page>('Page').implement({
+      const page = builder.objectRef<Page>('Page');
+      page.implement({
         fields: (f) => ({
-          rows: f.expose('rows', { type: ['Topic'], nullable: true }),
-          replies: f.expose('replies', { type: ['Reply'], nullable: true }),
+          rows: f.expose('rows', { type: ['Topic'] }),
           total: f.exposeInt('total', { nullable: true }),
           open: f.exposeInt('open', { nullable: true }),
           hasMore: f.exposeBoolean('hasMore', { nullable: true }),
         }),
+      });
+      const thread = builder.objectRef<ReturnType<typeof Topic.thread>>('Thread');
+      thread.implement({
+        fields: (f) => ({ replies: f.expose('replies', { type: ['Reply'] }), total: f.exposeInt('total') }),
       });
       builder.queryFields((f) => ({
         feed: f.field({ type: page, resolve: shared(Query.feed) }),
@@ -121,7 +130,7 @@ const definitionsIn = (t: typeof presentLanguage) =>
         motto: f.string({ resolve: () => 'Be kind' }),
       }));
       builder.objectField('Topic', 'replyCount', (f) => f.int({ resolve: shared(Topic.replyCount) }));
-      builder.objectField('Topic', 'thread', (f) => f.field({ type: page, resolve: shared(Topic.thread) }));
+      builder.objectField('Topic', 'thread', (f) => f.field({ type: thread, resolve: shared(Topic.thread) }));
       builder.mutationFields((f) => ({
         upvote: f.field({
           type: 'Topic',

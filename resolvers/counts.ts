@@ -2,13 +2,17 @@
  * V160. Names the calls of the tool `count`, so that a device can run a shared resolver with the server's numbers.
  * The server and the device share this file.
  */
-import { sha256Base64Url } from '../../common/sha256.ts';
-import { canonicalJson, plainJson } from '../../replica/values/canonical-json.ts';
-import type { TypedQueryArguments } from './documents.ts';
+import { sha256Base64Url } from '../common/sha256.ts';
+import { canonicalJson, plainJson } from '../replica/values/canonical-json.ts';
+
+interface CountQuery {
+  readonly where?: Readonly<Record<string, unknown>> | null | undefined;
+  readonly search?: string | null | undefined;
+}
 
 export interface CountCall {
   readonly collection: string;
-  readonly query: TypedQueryArguments | undefined;
+  readonly query: CountQuery | undefined;
   /** Counts the documents, as the tool does by itself. */
   run(): number;
 }
@@ -23,7 +27,7 @@ export function keyOfCount({ collection, query }: CountCall): string {
 }
 
 interface CountTool {
-  count(collection: string, query?: TypedQueryArguments): number;
+  count(collection: string, query?: CountQuery): number;
 }
 
 /** @param answer gives the number for each call of `count` */
