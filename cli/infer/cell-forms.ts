@@ -1,5 +1,6 @@
 /** Finds columns whose cells all spell booleans or lists, which an import converts once the field is defined. */
-import type { ProposedField } from './survey.ts';
+
+type Form = { readonly kind: 'boolean' } | { readonly kind: 'list'; readonly of: { readonly kind: 'int' | 'string' } };
 
 /** As Notion, PostgreSQL and forms write them. */
 const truthPairs = ['no yes', 'f t', 'n y', 'checked unchecked'];
@@ -27,7 +28,7 @@ export class CellForms {
   }
 
   /** Undefined if the cells have no such form. */
-  get field(): ProposedField | undefined {
+  get field(): Form | undefined {
     if (truthPairs.includes([...this.#words].sort().join(' ')) && this.#words.size === 2) return { kind: 'boolean' };
     if (!this.#areArrays || !this.#hasSeveralItems) return undefined;
     return { kind: 'list', of: { kind: this.#areIntegers ? 'int' : 'string' } };

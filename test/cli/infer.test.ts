@@ -12,7 +12,7 @@ import { inferLimits } from '../../common/limits/commands.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { buildSchema } from '../../schema/schema.ts';
-import { blockOf } from '../guide/pages.ts';
+import { blockOf, blocksOf } from '../guide/pages.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { openServer } from '../servers/tideline.ts';
 import { runCommand, startCommand } from './start-script.ts';
@@ -221,7 +221,9 @@ it('prints the file that the guide shows, and proposes for stored documents too'
     startCommand('infer', '--collection', 'products', '--url', server.url).ended,
   ]);
 
-  expect(ofFile.stdout.replace(`${folder.path}/`, '')).toBe(blockOf(page, 'ts').text);
+  expect(ofFile.stdout.replace(`${folder.path}/`, '')).toBe(
+    blocksOf(page).find(({ language }) => language === 'ts')?.text,
+  );
   expect(ofStored.stdout).toContain("netPrice: float({ was: 'Net price' }),");
   expect(ofStored.stdout).toContain("proto: string({ was: '_proto_' }),");
 });
