@@ -95,6 +95,11 @@ interface Page {
   readonly hasMore?: boolean;
 }
 
+interface Thread {
+  readonly replies: ReturnType<typeof resolvers.Topic.thread>['replies'];
+  readonly total: number;
+}
+
 const definitionsIn = (t: typeof presentLanguage) =>
   t.defineCollections(modelIn(t), {
     extend(builder, { shared }) {
@@ -108,7 +113,7 @@ const definitionsIn = (t: typeof presentLanguage) =>
           hasMore: f.exposeBoolean('hasMore', { nullable: true }),
         }),
       });
-      const thread = builder.objectRef<ReturnType<typeof Topic.thread>>('Thread');
+      const thread = builder.objectRef<Thread>('Thread');
       thread.implement({
         fields: (f) => ({ replies: f.expose('replies', { type: ['Reply'] }), total: f.exposeInt('total') }),
       });
