@@ -209,3 +209,14 @@ it('prints what the guide shows, reads several files, and names the place of a s
     stderr: expect.stringContaining(`${broken}:2:6: Syntax Error: Expected ":"`),
   });
 });
+
+it('stores no password, no count of a list, and nothing that depends on the user', async () => {
+  const { fields, notes } = await proposed(`
+    type User { id: ID!, password: String!, isMe: Boolean!, photos: [Photo], totalPhotos: Int!, phoneNumber: Int }
+    type Photo { id: ID!, user: User, userNumber: Int, comments: [Comment], commentNumber: Int!, commentsCount: Int! }
+    type Comment { id: ID!, photo: Photo }`);
+
+  expect(Object.keys(fields.User)).toEqual(['phoneNumber']);
+  expect(Object.keys(fields.Photo)).toEqual(['user', 'userNumber']);
+  expect(notes).toContain('User.password is not stored: devices get whole documents');
+});

@@ -10,8 +10,10 @@ import { fieldsOf, type Schema, type SchemaField, type SchemaType } from './sche
 import { type Context, placeIn, shapeOf, timestamp } from './shapes.ts';
 import { idFieldOf, isWrapper, objectTypeOf, rowsOf, storedTypes } from './stored-types.ts';
 
-const aboutViewer = /^(?:viewer|my|isMy|can)[A-Z]|By(?:Me|Viewer)$|^(?:isMine|isLiked|liked|isFollowing|favou?rited)$/;
+const aboutViewer =
+  /^(?:viewer|my|isMy|can)[A-Z]|By(?:Me|Viewer)$|^(?:isMe|isMine|isOwner|isLiked|liked|isFollowing|favou?rited)$/;
 const counted = /(?:count|likes|votes|views|score|points|clicks|stars|downloads|karma|stock)$/i;
+const password = /^(?:hashed_?)?password(?:_?(?:hash|digest|salt))?$/i;
 const harmlessDirectives = ['deprecated', 'specifiedBy', 'oneOf'];
 
 /** @throws {Error} no type looks stored */
@@ -127,11 +129,26 @@ class FieldPlanner {
     if (type?.kind === 'object' && isWrapper(schema, type)) return `${type.name} only carries other values`;
     if (type !== undefined && this.#context.collections.has(type)) return 'it is a list of lists';
     if (aboutViewer.test(field.name)) return 'it seems to depend on the user';
+    if (password.test(field.name)) return 'devices get whole documents, so keep it in a collection with api: false';
     const reference = this.#linkNamed(withoutId(field.name) ?? /^(.+)Ids$/.exec(field.name)?.[1]);
     if (reference !== undefined) return `the reference ${reference} has the id`;
-    const stem = /^(.+?)_?[cC]ount$/.exec(field.name)?.[1];
-    const list = stem === undefined ? undefined : this.#linkNamed(pluralOf(stem));
+    const list = this.#listCountedBy(field.name);
     return list === undefined ? undefined : `it seems to count ${list}`;
+  }
+
+  /** `comments` for `commentCount`, `commentNumber`, `totalComments` and `numberOfComments`. */
+  #listCountedBy(name: string): string | undefined {
+    const stem = (/^(.+?)(?:_?[cC]ount|Number|Total)$/.exec(name) ??
+      /^(?:total|numberOf|num)([A-Z].*)$/.exec(name))?.[1];
+    if (stem === undefined) return undefined;
+    const list = stem.charAt(0).toLowerCase() + stem.slice(1);
+    return [list, pluralOf(list)].find((one) => this.#isListLink(one));
+  }
+
+  #isListLink(name: string): boolean {
+    const field = this.#type.fields.get(name);
+    if (field === undefined || !this.#links.has(field)) return false;
+    return field.lists > 0 || rowsOf(this.#context.schema, field).isPaged;
   }
 
   #linkNamed(name: string | undefined): string | undefined {
