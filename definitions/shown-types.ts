@@ -33,6 +33,8 @@ export type ShownField = {
   readonly renamed?: string;
   /** The names between these two, if it was renamed more than once. */
   readonly interimNames?: readonly string[];
+  /** Of a sequence with `reserve`. */
+  readonly reserves?: boolean;
   /** Of an enumeration. */
   readonly values?: readonly string[];
   /** Of a list, a set or a mapOf. */

@@ -9,6 +9,7 @@ const fieldType: z.ZodType<Field> = z.lazy(() =>
     renamed: z.string().optional(),
     interimNames: z.array(z.string()).optional(),
     format: z.string().optional(),
+    reserves: z.boolean().optional(),
     values: z.array(z.string()).optional(),
     of: fieldType.optional(),
     fields: z.record(z.string(), fieldType).optional(),

@@ -12,6 +12,8 @@ export interface Field {
   readonly interimNames?: readonly string[] | undefined;
   /** Of a string, such as `email`. */
   readonly format?: string | undefined;
+  /** Whether it is a sequence with `reserve`, whose numbers serve as integer ids. */
+  readonly reserves?: boolean | undefined;
   readonly values?: readonly string[] | undefined;
   readonly of?: Field | undefined;
   readonly fields?: Readonly<Record<string, Field>> | undefined;
@@ -36,6 +38,14 @@ export const looseName = (name: string): string => name.toLowerCase().replace(/[
 
 /** `post` for `postId`, `postID` and `post_id`; undefined for other names. */
 export const withoutId = (name: string): string | undefined => /^(.+?)(?:Id|ID|_id)$/.exec(name)?.[1];
+
+/** `postId`, `postID` and `post_id` fill the reference `post`, unless the object has it. Other keys stay. */
+export function keyOrReference(map: Field | undefined, key: string, object: object): string {
+  const name = withoutId(key);
+  if (name === undefined || Object.hasOwn(object, name)) return key;
+  if (memberOf(map, storedKey(map, key)) !== undefined) return key;
+  return memberOf(map, storedKey(map, name))?.kind === 'reference' ? name : key;
+}
 
 export function withoutCounters(field: Field, value: unknown): unknown {
   if ((field.kind !== 'map' && field.kind !== 'mapOf') || !isRecord(value)) return value;

@@ -6,7 +6,7 @@
 import { documentLimits } from '../../common/limits/documents.ts';
 import { decimalFrom } from '../../replica/values/decimal.ts';
 import { isLostInDouble, JsonProblem } from '../client/exact-json.ts';
-import { type Field, memberOf, storedKey, withoutId } from '../client/fields.ts';
+import { type Field, keyOrReference, memberOf, storedKey } from '../client/fields.ts';
 import { shown } from '../client/notation.ts';
 import type { Reading } from '../client/reading.ts';
 import { isRecord } from '../client/server.ts';
@@ -36,16 +36,10 @@ export function plainJsonOfItem(text: string, reading: Reading): string | undefi
   const wrapped = Object.keys(line).length === 1 && isRecord(line.Item) ? line.Item : line;
   const item = withoutAmplifyMarks(wrapped, reading);
   if (item === undefined) return undefined;
-  const members = Object.entries(item).map(([key, value]) => [keyFor(key, item, reading), value] as const);
+  const members = Object.entries(item).map(
+    ([key, value]) => [keyOrReference(reading.definition, key, item), value] as const,
+  );
   return objectText(members, { field: reading.definition, depth: 0, reading });
-}
-
-/** `postId` and `postID` fill the reference `post`, as the columns of a table do. */
-function keyFor(key: string, item: object, { definition }: Reading): string {
-  const name = withoutId(key);
-  if (name === undefined || Object.hasOwn(item, name)) return key;
-  if (memberOf(definition, storedKey(definition, key)) !== undefined) return key;
-  return memberOf(definition, storedKey(definition, name))?.kind === 'reference' ? name : key;
 }
 
 interface Place {

@@ -1,7 +1,7 @@
 /** Reads JSON of a file as the fields of a definition want it. */
 import { decimalFrom } from '../../replica/values/decimal.ts';
 import { isJsonNumber, JsonProblem, numberOf, withNumbersMarked } from '../client/exact-json.ts';
-import { type Field, memberOf, storedKey } from '../client/fields.ts';
+import { type Field, keyOrReference, memberOf, storedKey } from '../client/fields.ts';
 import { Doubt, type Notation } from '../client/notation.ts';
 import { isRecord } from '../client/server.ts';
 import { fromExtendedJson } from './extended-json.ts';
@@ -47,12 +47,16 @@ function read(value: unknown, field: Field | undefined, notation: Notation): unk
       return readNumber(String(plain), field, notation);
     if (plain !== undefined) return read(plain, field, notation);
   }
-  // MongoDB's DBRef.
-  if (field?.kind === 'reference' && '$ref' in value && '$id' in value) return read(value.$id, field, notation);
+  const target = field?.kind === 'reference' ? targetIdIn(value) : undefined;
+  if (target !== undefined) return read(target, field, notation);
   if (field?.kind === 'dateTime') return firestoreInstant(value) ?? value;
   for (const key of keys) readMember(value, key, field, notation);
   return value;
 }
+
+/** Of MongoDB's DBRef, or of an object that a GraphQL API has answered to `author { id }`. */
+const targetIdIn = (object: Record<string, unknown>): unknown =>
+  '$ref' in object ? object.$id : (object._id ?? object.id);
 
 function certain(value: unknown): unknown {
   if (value instanceof Doubt) throw new JsonProblem(value.message, value.flag);
@@ -69,7 +73,7 @@ function firestoreInstant(object: Record<string, unknown>): string | undefined {
 }
 
 function readMember(object: Record<string, unknown>, key: string, field: Field | undefined, notation: Notation): void {
-  const former = storedKey(field, key);
+  const former = storedKey(field, keyOrReference(field, key, object));
   const stored = Object.hasOwn(object, former) ? key : former;
   const member = memberOf(field, stored);
   if (object[key] === '' && !takesEmptyText(member)) {

@@ -14,6 +14,7 @@ import { jsonDocuments } from '../formats/json-documents.ts';
 import { refuseSql } from '../formats/sql-dumps.ts';
 import type { Sheet } from '../formats/workbook/sheet.ts';
 import { workbookTable } from '../formats/workbook/workbook-table.ts';
+import { withIdsAsNumbers } from './ids-as-numbers.ts';
 
 export interface Content {
   readonly path: string;
@@ -29,7 +30,7 @@ export interface Content {
 export async function readDocuments(source: Content, reading: Reading): Promise<DocumentFile> {
   const file = await opened(source, reading);
   if (file === undefined) return { unit: 'line', idField: undefined, items: (async function* () {})() };
-  return 'items' in file ? file : tableDocuments(file, reading);
+  return withIdsAsNumbers('items' in file ? file : await tableDocuments(file, reading), reading);
 }
 
 /** The keys of a table's header, or of the first documents. No open question about a cell gets in the way. */

@@ -7,6 +7,13 @@ import { shownFields } from '../../definitions/shown.ts';
 
 const formatOf = (field: FieldDefinition) => (field.kind === 'string' && field.format ? { format: field.format } : {});
 
+function reservesOf(field: FieldDefinition) {
+  const source = field.kind === 'int' ? field.serverValue?.source : undefined;
+  return source?.kind === 'sequence' && source.reserve !== undefined ? { reserves: true } : {};
+}
+
+const detailsOf = (field: FieldDefinition) => ({ ...formatOf(field), ...reservesOf(field) });
+
 /**
  * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets
  * them read or write. Any other collection looks like one without a definition.
@@ -19,7 +26,7 @@ export function fieldsAnswer(
   access: { readonly seesSchema: boolean; readonly isTrustedOnly: boolean },
 ): object {
   if (definition === undefined) return { fields: null };
-  if (access.seesSchema) return { fields: shownFields(definition.fields, [], formatOf) };
+  if (access.seesSchema) return { fields: shownFields(definition.fields, [], detailsOf) };
   const applies = ({ grantee }: Pick<Rule, 'grantee'>) => isGranted(grantee, { isSignedIn: true, roles });
   const { read = [], create = [], update = [] } = definition.access ?? {};
   const hasRule = [...read, ...create, ...update].some(applies);
@@ -27,5 +34,5 @@ export function fieldsAnswer(
   const hidden = (definition.fieldRules ?? [])
     .filter(({ read }) => read?.some(applies) === false)
     .map(({ path }) => path);
-  return { fields: isShown ? shownFields(definition.fields, hidden, formatOf) : null };
+  return { fields: isShown ? shownFields(definition.fields, hidden, detailsOf) : null };
 }

@@ -19,7 +19,7 @@ import { collect } from './collect.ts';
 import { workbookOf } from './workbooks.ts';
 
 const definitions = `
-import { claim, collection, counter, dateTime, decimal, defineCollections, email, int64, map, mapOf, reference, role, signedIn, string } from 'tideline';
+import { claim, collection, counter, dateTime, decimal, defineCollections, email, int64, map, mapOf, reference, role, sequence, setOf, signedIn, string } from 'tideline';
 const member = signedIn({ shop: { is: { owner: { eq: claim('sub') } } } });
 const sale = { price: decimal(), number: int64(), at: dateTime(), shop: reference('shops'), title: string({ was: 'name' }) };
 export default defineCollections({
@@ -29,6 +29,8 @@ export default defineCollections({
   copies: collection('Copy', sale),
   guests: collection('Guest', { name: string(), email: email({ unique: true }), at: dateTime() }),
   depots: collection('Depot', { title: string(), stock: mapOf(counter()) }),
+  photos: collection('Photo', { number: sequence({ reserve: 5 }), shop: reference('shops'), fans: setOf(reference('guests')) }),
+  tickets: collection('Ticket', { number: sequence() }),
   posts: collection('Post', { title: string(), votes: counter(), seen: map({ times: counter() }) }),
 });`;
 
@@ -394,4 +396,32 @@ it.each(['memos', 'sales'])('stops before "" blanks a stored text of %s, until -
     code: 0,
     said: [expect.stringContaining('--empty skip')],
   });
+});
+
+it('keeps the integer ids and the foreign keys of rows from a database or a GraphQL API', async () => {
+  const rows = [
+    { id: 30, shopId: 1 },
+    { id: '7', shop_id: 2 },
+    { id: 12, shop: { id: 1, owner: 'ann' }, fans: [{ id: 4 }] },
+    { id: 13, number: 2, shop: 2, shopId: 1 },
+  ];
+  const done = { code: 0, said: [] };
+
+  expect(await importText('photos', JSON.stringify(rows), { idField: 'id' })).toEqual(done);
+  expect(await importText('photos', 'id,shop_id\n21,1\n', { idField: 'id' })).toEqual(done);
+  expect(await importText('photos', '{"id":"new"}', { idField: 'id' })).toEqual(done);
+  expect(await stored('photos')).toMatchObject([
+    { _id: '12', number: 12, shop: '1', fans: { ':4': true } },
+    { _id: '13', number: 2, shop: '2' },
+    { _id: '21', number: 21, shop: '1' },
+    { _id: '30', number: 30, shop: '1' },
+    { _id: '7', number: 7, shop: '2' },
+    { _id: 'new', number: 31 },
+  ]);
+});
+
+it('lets the server number the rows of a sequence without reserve', async () => {
+  await importText('tickets', '{"id":30}', { idField: 'id' });
+
+  expect(await stored('tickets')).toMatchObject([{ _id: '30', number: 1 }]);
 });
