@@ -187,8 +187,10 @@ function memberComparisons(member: FieldDefinition, { key, ...conditions }: Type
 }
 
 /** What holds for the document to which a reference leads, as a filter of the ids that the reference may have. */
-function* referenceFilter({ to }: ReferenceDefinition, { is, exists }: TypedInput, place: Place): Steps<Filter[]> {
+function* referenceFilter({ to }: ReferenceDefinition, conditions: TypedInput, place: Place): Steps<Filter[]> {
   const { path, argument } = place;
+  const { is, exists } = conditions;
+  checkKinds(conditions, ['is', 'exists'], argument, `, or test the id with ${argument}Id`);
   const filters: Filter[] = [];
   const { join } = place.sight;
   if (is !== undefined && join) filters.push(join(path, yield* sourceBehind(to, is, within(place, 'is'))));
@@ -202,6 +204,7 @@ function* referenceFilter({ to }: ReferenceDefinition, { is, exists }: TypedInpu
 
 /** What holds for the documents that refer to this one, as a filter of ids. */
 function* reverseFilter({ collection, path }: ReverseReference, conditions: TypedInput, place: Place): Steps<Filter[]> {
+  checkKinds(conditions, ['some', 'none'], place.argument);
   const read = fieldReader(path);
   const filters: Filter[] = [];
   for (const [kind, condition] of Object.entries(conditions)) {
@@ -211,6 +214,13 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
     filters.push(kind === 'none' ? { kind: 'not', filter: some } : some);
   }
   return filters;
+}
+
+/** GraphQL validates the filters of its arguments, but not those that a resolver writes. */
+function checkKinds(conditions: TypedInput, kinds: readonly string[], argument: string, remedy = ''): void {
+  const stray = Object.keys(conditions).find((kind) => !kinds.includes(kind));
+  if (stray === undefined) return;
+  throw new BadUserInputError(`${argument}.${stray}`, `is not a condition: use ${kinds.join(' or ')}${remedy}`);
 }
 
 function* sourceBehind(collection: string, condition: unknown, place: Place): Steps<ReadFrom> {
@@ -272,13 +282,15 @@ function comparison(kind: string, path: Path, operand: unknown, argument: string
 }
 
 const listOf = (value: unknown, argument: string): readonly unknown[] => {
-  if (!Array.isArray(value)) throw new BadUserInputError(argument, 'null is not a filter: leave it out');
-  return value;
+  if (Array.isArray(value)) return value;
+  present(value, argument);
+  throw new BadUserInputError(argument, 'must be a list');
 };
 
 const inputOf = (value: unknown, argument: string): TypedInput => {
-  if (!isTypedInput(value)) throw new BadUserInputError(argument, 'null is not a filter: leave it out');
-  return value;
+  if (isTypedInput(value)) return value;
+  present(value, argument);
+  throw new BadUserInputError(argument, 'must be a condition, such as { eq: … }');
 };
 
 /** @throws {BadUserInputError} */

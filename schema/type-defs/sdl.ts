@@ -9,6 +9,7 @@ import {
   getLocation,
   isEnumType,
   isScalarType,
+  isTypeDefinitionNode,
   Kind,
   parse,
   print,
@@ -29,11 +30,19 @@ export function placeOf(node: ASTNode | null | undefined): string {
 
 /** @throws {DefinitionError} */
 export function documentsOf({ typeDefs }: OwnSchema): readonly DocumentNode[] {
-  return typeDefs.flatMap((given, index) => {
+  const documents = typeDefs.flatMap((given, index) => {
     const text = textOf(given);
     const name = typeDefs.length === 1 ? 'typeDefs' : `typeDefs[${index}]`;
     return text.trim() === '' ? [] : parsed(new Source(text, name));
   });
+  return lacksUpload(documents) ? [...documents, parse('scalar Upload', { noLocation: true })] : documents;
+}
+
+/** Apollo Server 2 declared this scalar by itself, so the SDL of such an app uses it without a declaration. */
+function lacksUpload(documents: readonly DocumentNode[]): boolean {
+  const definitions = documents.flatMap((document) => document.definitions);
+  const isDeclared = definitions.some((node) => isTypeDefinitionNode(node) && node.name.value === 'Upload');
+  return !isDeclared && firstUseOf('Upload', documents)?.kind === Kind.NAMED_TYPE;
 }
 
 /** The tag `gql` strips a document's nodes of their lines, so its text is parsed anew. */
@@ -84,6 +93,10 @@ export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema): Gr
 /** graphql-js reports the faults of an SDL without their places, so this finds the name that a message quotes. */
 function unknownNodeOf(message: string, documents: readonly DocumentNode[]): ASTNode | undefined {
   const [, name] = /^Unknown (?:type|directive):? "@?(\w+)"/.exec(message) ?? [];
+  return name === undefined ? undefined : firstUseOf(name, documents);
+}
+
+function firstUseOf(name: string, documents: readonly DocumentNode[]): ASTNode | undefined {
   const found: ASTNode[] = [];
   for (const document of documents)
     visit(document, {

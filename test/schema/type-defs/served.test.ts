@@ -320,7 +320,7 @@ describe('api: { generated: false }', () => {
     expect(await scoreAt(site)).toBe(1);
   });
 
-  it('lets a device queue a file, and number a document offline', async () => {
+  it.each(['scalar Upload', ''])('lets a device queue a file, and number a document offline: %j', async (scalar) => {
     const access = { read: t.signedIn, create: t.through(['add'], t.signedIn) };
     const photos = t.collection('Photo', { number: t.sequence({ reserve: 5 }), file: t.attachment() }, { access });
     const own = {
@@ -328,7 +328,7 @@ describe('api: { generated: false }', () => {
       Query: { photo: (_, { id }, { find }) => find('photos', { where: { number: { eq: id } } })[0] },
       Mutation: { add: (_, { file }, { upsert }) => upsert('photos', { file }) },
     };
-    const sdl = `scalar Upload type Photo { id: Int!, url: String! }
+    const sdl = `${scalar} type Photo { id: Int!, url: String! }
       type Query { photo(id: Int!): Photo } type Mutation { add(file: Upload!): Photo! }`;
     await using site = await createTestSite({
       collections: t.defineCollections({ photos }, { typeDefs: sdl, resolvers: own, api: { generated: false } }),

@@ -1,0 +1,29 @@
+/** What a resolver that was written for another server and an ORM does without thinking. */
+import { expect, it } from 'vitest';
+import * as t from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
+
+const access = { read: t.anyone, create: t.signedIn };
+const collections = {
+  users: t.collection('User', { name: t.string() }, { access }),
+  photos: t.collection('Photo', { user: t.reference('users', { reverse: 'photos' }) }, { access }),
+};
+
+const siteWith = (typeDefs: string, resolvers) =>
+  createTestSite({ collections: t.defineCollections(collections, { typeDefs, resolvers, api: { generated: false } }) });
+
+const noReferenceCondition = 'where.user.eq: is not a condition: use is or exists, or test the id with where.userId';
+
+it.each([
+  ['photos', { user: { eq: 'ann' } }, noReferenceCondition],
+  ['photos', { user: { eq: 'ann', exists: true } }, noReferenceCondition],
+  ['users', { photos: { every: {} } }, 'where.photos.every: is not a condition: use some or none'],
+  ['users', { name: 'Ann' }, 'where.name: must be a condition, such as { eq: … }'],
+  ['users', { name: { in: 'Ann' } }, 'where.name.in: must be a list'],
+  ['users', { name: null }, 'where.name: null is not a filter: leave it out'],
+])('says how to mend a filter of %s: %j', async (collection, where, message) => {
+  const Query = { total: (_, __, { count }) => count(collection, { where }) };
+  await using site = await siteWith('type Query { total: Int }', { Query });
+
+  expect((await site.user('ann').execute('{ total }')).errors).toMatchObject([{ message }]);
+});
