@@ -37,7 +37,7 @@ const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 const asAdmin = bearer(adminSecret);
 const patienceMilliseconds = 5_000;
 /** What a spoke logs during an outage, and after a restore of its hub. */
-const provoked = /this spoke keeps trying$|the hub lacks writes that this spoke has received/;
+const provoked = /this spoke keeps trying$|the hub lacks writes that this spoke|the hub has documents or values again/;
 
 export async function run(options: RunOptions): Promise<Report> {
   // The steps bring about outages. Any other logged error becomes a fault of the report.
