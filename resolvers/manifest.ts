@@ -62,6 +62,8 @@ export type Relation =
       readonly field: string;
       readonly test: 'eq' | 'contains';
       readonly isList: boolean;
+      /** The fields that tell the order in which the documents were created. */
+      readonly order: readonly string[];
     };
 
 /** A field's definition. The members that JSON cannot hold stand apart. */

@@ -11,7 +11,8 @@ export const relationResolver =
     const { collection, field } = relation;
     if (relation.kind === 'reverse') {
       const where = { [field]: { [relation.test]: parent._id } };
-      return relation.isList ? find(collection, { where }) : find(collection, { where, first: 1 })[0];
+      const orderBy = relation.order.map((name) => ({ [name]: 'ASC' }));
+      return relation.isList ? find(collection, { where, orderBy }) : find(collection, { where, orderBy, first: 1 })[0];
     }
     const ids: string | readonly string[] | null = Reflect.get(parent, field);
     if (typeof ids === 'string') return get(collection, ids);

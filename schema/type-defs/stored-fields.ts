@@ -14,7 +14,13 @@ import {
 } from 'graphql';
 import { invariant } from '../../common/invariant.ts';
 import { similarName } from '../../definitions/check-conditions.ts';
-import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
+import type {
+  CollectionDefinition,
+  Definitions,
+  FieldDefinition,
+  FieldDefinitions,
+  ValueSource,
+} from '../../definitions/definitions.ts';
 import { idField, idsField, shownNames } from '../../definitions/names.ts';
 import { hasItems, referenceIn } from '../../definitions/values.ts';
 import { storedPath } from '../../replica/query/filters/fields.ts';
@@ -81,7 +87,8 @@ function shownValueOf(field: Field, property: string, stored: FieldDefinition, s
 
 function reverseOf(field: Field, collection: string, path: readonly string[], scope: Scope): StoredField {
   const [key = '', ...below] = path;
-  const stored = scope.definitions.get(collection)?.fields[key];
+  const fields = scope.definitions.get(collection)?.fields ?? {};
+  const stored = fields[key];
   invariant(stored !== undefined, 'a reference stands in a defined collection');
   if (below.length > 0) return fault('is the reverse of a reference inside a map: give it a resolver');
   if (!canShow(field, collection, scope)) return mismatch(field, `a list of ${collection}`);
@@ -89,7 +96,25 @@ function reverseOf(field: Field, collection: string, path: readonly string[], sc
   const filter = hasItems(stored)
     ? ({ field: name, test: 'contains' } as const)
     : ({ field: idField(name), test: 'eq' } as const);
-  return { kind: 'relation', relation: { kind: 'reverse', collection, ...filter, isList: isList(field.type) } };
+  const order = creationOrder(fields);
+  return { kind: 'relation', relation: { kind: 'reverse', collection, ...filter, isList: isList(field.type), order } };
+}
+
+/**
+ * Apps expect rows in the order of their creation, which random ids do not give. The rows of one mutation have the same
+ * time, so a sequence breaks ties. A user may not sort by a field that a rule hides.
+ */
+function creationOrder(fields: FieldDefinitions): readonly string[] {
+  const readable = Object.entries(fields).filter(([, field]) => field.read === undefined);
+  return (['now', 'sequence'] as const).flatMap((source) => {
+    const [key, field] = readable.find(([, one]) => sourceAtCreation(one) === source) ?? [];
+    return field?.renamed ?? key ?? [];
+  });
+}
+
+function sourceAtCreation(field: FieldDefinition): ValueSource['kind'] | undefined {
+  const serverValue = 'serverValue' in field ? field.serverValue : undefined;
+  return serverValue?.on === 'create' ? serverValue.source.kind : undefined;
 }
 
 /** An abstract type may show any documents, as its `__resolveType` chooses their type. */
