@@ -6,7 +6,7 @@ import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { Adapter } from './adapter.ts';
 import { installHooks } from './hooks.ts';
 import { ApolloClient, ApolloLink, InMemoryCache } from './library.ts';
-import { tidelineLink, withoutTransport } from './links.ts';
+import { checkedClients, tidelineLink, withoutTransport } from './links.ts';
 
 export { tidelineLink };
 
@@ -26,6 +26,7 @@ export function connectApollo<Instance extends InstanceType<typeof Apollo.Apollo
   if (!/^(3\.14|4)\./.test(apollo.version)) throw new UnsupportedVersionError('@apollo/client', apollo.version);
   if (connected.has(apollo)) throw badInput('apollo: this instance is connected already, so call connectApollo once');
   connected.add(apollo);
+  checkedClients.add(client);
   installHooks(apollo, new Adapter(client, apollo));
   return apollo;
 }

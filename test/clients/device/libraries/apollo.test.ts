@@ -564,6 +564,39 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(frames.at(-1)).toContain('NOT_SYNCED');
   });
 
+  it.each([true, false])(
+    'warns once in development of a link without connectApollo: connected %s',
+    async (isConnected) => {
+      const { device, world } = await open();
+      const { client, page } = device.openTab(everything);
+      const define = { 'process.env.NODE_ENV': '"development"' };
+      const build = { alias: { '@apollo/client': name }, absWorkingDir: join(root, 'test/clients'), define };
+      const loadForDevelopment: typeof load = await bundle(
+        './test/clients/device/libraries/apollo-exports.ts',
+        undefined,
+        build,
+      );
+      const warnings: string[] = [];
+      const library = loadForDevelopment({
+        ...page.globals,
+        console: { ...console, warn: (text: string) => warnings.push(text) },
+      });
+      const link = library.tidelineLink(client);
+      const apollo = new library.ApolloClient({
+        cache: new library.InMemoryCache(),
+        link,
+        devtools: { enabled: false },
+      });
+      if (isConnected) library.connectApollo(client, apollo);
+
+      const answers = Promise.all([apollo.query({ query: top }), apollo.query({ query: firstTwo })]);
+      await world.settled();
+      await answers;
+
+      expect(warnings).toEqual(isConnected ? [] : [expect.stringContaining('call connectApollo')]);
+    },
+  );
+
   it('refuses other versions, and a second connection', async () => {
     const { apollo, client, library } = await open({});
     const connect = () => library.connectApollo(client, apollo);
