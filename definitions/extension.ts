@@ -284,6 +284,11 @@ export interface ResolverTools<Collections extends Sources> extends Pick<Writer<
   readonly principal: OperationContext['principal'];
   /** Undefined if there is no id, or the caller sees no such document. @param id `_id` or global id */
   get<Name extends keyof Collections>(collection: Name, id: Maybe<string>): DocumentOf<Collections[Name]> | undefined;
+  /**
+   * The collection in which the caller sees a document with this `_id`, as for the types of an interface. No two of
+   * these collections may have the same id. Offline, a device needs only that one row.
+   */
+  locate<Name extends keyof Collections>(collections: readonly Name[], id: Maybe<string>): Name | undefined;
   /** What the field `id` shows for the document with this `_id`. */
   globalId(collection: keyof Collections, id: string): string;
   /**

@@ -16,7 +16,10 @@ export type SharedDefinitions = DefinedCollections & Pick<Definitions, 'isCounte
 
 export type SharedReader = AttachmentReader &
   Partial<Pick<GuardedReader, 'noteRead'>> &
-  Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'visibleFilter'>;
+  Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'visibleFilter'> & {
+    /** Whether a device has this row. Unlike `get`, it never needs the server. */
+    holds?(collection: string, id: string): boolean;
+  };
 
 export interface SharedWriter
   extends SharedReader,

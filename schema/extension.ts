@@ -34,7 +34,7 @@ import { PublishedEvent } from '../resolvers/typed/published-events.ts';
 import { isRemovalAs } from '../resolvers/typed/removed-documents.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
-import { showingPlainErrors } from './plain-errors.ts';
+import { showingMissingValue, showingPlainErrors } from './plain-errors.ts';
 import { customContext } from './plugin-context.ts';
 
 declare module 'graphql' {
@@ -95,7 +95,11 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
       return typed(value, field.type, name, (items) => context.memory.retainList(items, info));
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
-    const shown = context.definitions.api.maskErrors ? run : () => showingPlainErrors(run);
+    const unmasked = () => {
+      const value = showingPlainErrors(run);
+      return isNonNullType(field.type) ? showingMissingValue(value, name) : value;
+    };
+    const shown = context.definitions.api.maskErrors ? run : unmasked;
     return splitting instanceof Promise ? splitting.then(shown) : shown();
   };
   if (subscribe)

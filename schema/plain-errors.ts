@@ -25,3 +25,11 @@ export function showingPlainErrors(resolve: () => unknown): unknown {
     return rethrow(error);
   }
 }
+
+/** Many resolvers return nothing for an unknown id, and rely on this error. graphql-js throws it as a plain `Error`. */
+export function showingMissingValue(value: unknown, field: string): unknown {
+  if (value instanceof Promise) return value.then((resolved) => showingMissingValue(resolved, field));
+  if (value != null) return value;
+  const extensions = { code: 'INTERNAL_SERVER_ERROR' };
+  throw new GraphQLError(`Cannot return null for non-nullable field ${field}.`, { extensions });
+}

@@ -114,7 +114,9 @@ export class AppCall {
       if (typeof tool !== 'function' || name === 'globalId') continue;
       const isQuery = name === 'find' || name === 'count';
       guarded[name] = (collection: string, given?: ResolverQuery, options?: object) => {
-        if (name !== 'fileUrl') this.#checkRead(collection, isQuery ? given?.search : undefined);
+        // `locate` takes a list of collections, and `fileUrl` none.
+        const collections = name === 'fileUrl' ? [] : [collection].flat();
+        for (const one of collections) this.#checkRead(one, isQuery ? given?.search : undefined);
         try {
           return noteUnnumbered(this.#reader, tool(collection, given, options));
         } catch (error) {

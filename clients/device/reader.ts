@@ -94,6 +94,10 @@ export class LocalReader implements SharedReader, Evidence {
     return slot ?? undefined;
   }
 
+  holds(collection: string, id: string): boolean {
+    return Boolean(this.slot(collection, id));
+  }
+
   target(collection: string, id: string): Row | undefined {
     return this.get(collection, id);
   }

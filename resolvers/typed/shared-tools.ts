@@ -36,9 +36,20 @@ const sharedPrincipal = memoized((principal: Principal) => ({
   },
 }));
 
+/**
+ * A device cannot tell that a collection lacks an id unless it has synced that id. So it looks first where it holds a
+ * row, and then needs nothing of the other collections.
+ */
+function locate(context: SharedContext, collections: readonly string[], id: string): string | undefined {
+  const held = collections.filter((collection) => context.reader.holds?.(collection, id));
+  return [...held, ...collections].find((collection) => getDocument(context, collection, id));
+}
+
 export const readTools = (context: SharedContext, parent?: unknown) => ({
   principal: sharedPrincipal(context.principal),
   get: (collection: string, id?: string | null) => (id == null ? undefined : getDocument(context, collection, id)),
+  locate: (collections: readonly string[], id?: string | null) =>
+    id == null ? undefined : locate(context, collections, id),
   find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
   count: (collection: string, query?: ResolverQuery) => atOnce(countDocuments(context, collection, query)),
   globalId: (collection: string, id: string) => encodeGlobalId({ view: 'typed', collection, id }),
