@@ -1,8 +1,16 @@
 /** The types of shared resolvers, which follow from the definitions. docs/clients/resolvers.md */
 import type { DocumentOf, MutationTools, ResolverTools, Sources } from './extension.ts';
 
+/** The part of GraphQL's `info` that is the same at the server and on a device. */
+export interface ResolverInfo {
+  readonly fieldName: string;
+  readonly parentType: { readonly name: string };
+  /** `mutation` only for a field of `Mutation`. */
+  readonly operation: { readonly operation: 'query' | 'mutation' };
+}
+
 /** As a method it also takes a function that declares narrower types. */
-type Resolver<Parent, Tools> = { resolve(parent: Parent, args: never, tools: Tools): unknown }['resolve'];
+type Resolver<Parent, Tools> = { resolve(parent: Parent, args: never, tools: Tools, info: ResolverInfo): unknown }['resolve'];
 
 type Fields<Parent, Tools> = Readonly<Record<string, Resolver<Parent, Tools>>>;
 

@@ -2,6 +2,7 @@
 import { asError } from '../../common/as-error.ts';
 import { TidelineError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
+import { withInfo } from '../../resolvers/typed/resolver-info.ts';
 import type { writerIn } from '../../resolvers/typed/resolver-writer.ts';
 import type { SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
@@ -31,9 +32,10 @@ export function customMutation(api: Api, optimistic: OptimisticFunctions, name: 
   const isShared = Mutation && 'shared' in Mutation && Object.hasOwn(Mutation.shared ?? {}, name);
   const field = api.schema.getMutationType()?.getFields()[name];
   const foreign = field && foreignTypeIn(field);
+  const informed = withInfo(own, 'Mutation', name);
   const resolve: SharedResolver = (...given) => {
     if (foreign) throw foreign;
-    return own(...given);
+    return informed(...given);
   };
   return { resolve, isGuess: !isShared };
 }

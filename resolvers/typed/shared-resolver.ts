@@ -8,6 +8,7 @@ import { withCounts } from '../counts.ts';
 import { type NewId, seeded } from '../device-operation.ts';
 import { effectCheckOf } from '../effect-check.ts';
 import { RequestMemory } from '../request-memory.ts';
+import { withInfo } from './resolver-info.ts';
 import { shown } from './resolver-writer.ts';
 import { outlineOf, valueFrom } from './result-outline.ts';
 import { readTools, type SharedResolver, settledValue, writeTools } from './shared-tools.ts';
@@ -28,7 +29,8 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     const { parentType, fieldName, schema } = info;
     const isMutation = parentType === schema.getMutationType();
     const parent = isMutation || parentType === schema.getQueryType() ? undefined : source;
-    const run = (tools: object) => settledValue(resolver(parent, args, tools), `${parentType.name}.${fieldName}`);
+    const informed = withInfo(resolver, isMutation ? 'Mutation' : parentType.name, fieldName);
+    const run = (tools: object) => settledValue(informed(parent, args, tools), `${parentType.name}.${fieldName}`);
     if (!isMutation) return run(reportingTools(context, parent));
     if (context.device) effectCheckOf(context.device)?.noteShared(context.device.responseKey);
     return inTransaction(context, run);

@@ -27,3 +27,21 @@ it.each([
 
   expect((await site.user('ann').execute('{ total }')).errors).toMatchObject([{ message }]);
 });
+
+it('gives a shared resolver the same info at the server and on a device', async () => {
+  const place = (_, __, ___, { operation, parentType, fieldName }) =>
+    `${operation.operation} ${parentType.name}.${fieldName}`;
+  const resolvers = { Query: { here: place, box: () => ({}) }, Box: { inner: place }, Mutation: { act: place } };
+  const typeDefs = 'type Query { here: String, box: Box } type Box { inner: String } type Mutation { act: String }';
+  await using site = await siteWith(typeDefs, resolvers);
+  const phone = await site.user('ann').device({ autoSync: true, resolvers });
+  await phone.goOffline();
+
+  for (const end of [site.user('ann'), phone]) {
+    expect((await end.execute('{ here box { inner } }')).data).toEqual({
+      here: 'query Query.here',
+      box: { inner: 'query Box.inner' },
+    });
+    expect((await end.execute('mutation { act }')).data).toEqual({ act: 'mutation Mutation.act' });
+  }
+});
