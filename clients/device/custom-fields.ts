@@ -16,6 +16,7 @@ import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { SharedContext } from '../../resolvers/shared-context.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
+import { withInfo } from '../../resolvers/typed/resolver-info.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppCall, failureOf } from './app-code.ts';
@@ -78,7 +79,8 @@ function resolverOf(
   const ofPage = [type, ...type.getInterfaces()]
     .map((owner) => pageResolver(api, owner.name, field.name))
     .find(Boolean);
-  const own: SharedResolver | undefined = relation ? relationResolver(relation) : ofPage;
+  const informed = ofPage && withInfo(ofPage, type.name, field.name);
+  const own: SharedResolver | undefined = relation ? relationResolver(relation) : informed;
   if (property === undefined && own === undefined) return undefined;
   const foreign = foreignTypeIn(field);
   const isRequired = isNonNullType(field.type);
