@@ -5,7 +5,6 @@
  */
 import { type FormattedExecutionResult, GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { TidelineError } from '../../common/errors.ts';
-import { invariant } from '../../common/invariant.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { ResolverDocument } from '../../resolvers/typed/resolver-documents.ts';
@@ -107,7 +106,8 @@ export class Execution {
   }
 
   #complete(shape: Shape | undefined, value: unknown): unknown {
-    invariant(shape !== undefined && (value != null || !shape.isRequired), 'a value fits its type');
+    if (shape === undefined) throw this.#misfit('a document, or have a __typename that its union or interface allows');
+    if (value == null && shape.isRequired) throw this.#misfit('a value, because its type is non-null');
     if (value == null) return null;
     switch (shape.kind) {
       case 'leaf': {
@@ -122,11 +122,12 @@ export class Execution {
         return this.#complete(shape.types.get(name), value);
       }
       case 'object':
-        invariant(typeof value === 'object', 'a value fits its type');
+        if (typeof value !== 'object') throw this.#misfit('an object');
         return this.object(shape.fields, value);
       case 'document': {
         const typed = typedOf(value);
-        invariant(typed?.definition.type === shape.name, 'a value fits its type');
+        if (typed?.definition.type !== shape.name)
+          throw this.#misfit(`a ${shape.name} that a tool has given, not a copy or another type`);
         const outer = this.#within;
         this.#within = typed;
         const data = this.document(shape.fields, typed);
@@ -137,8 +138,13 @@ export class Execution {
     }
   }
 
+  /** An app's resolver has returned what its type does not allow. The server then gets to answer. */
+  #misfit(expected: string): TypeError {
+    return new TypeError(`${this.path.join('.')} must be ${expected}`);
+  }
+
   #list(shape: Shape, values: unknown): unknown[] | null {
-    invariant(Array.isArray(values), 'a value fits its type');
+    if (!Array.isArray(values)) throw this.#misfit('a list');
     const items: unknown[] = [];
     for (const value of values) {
       this.path.push(items.length);
