@@ -37,7 +37,8 @@ export class ValueStoring {
     const isComplete = this.#replace(key, values ?? []) && values !== undefined;
     kept.due.delete(key);
     if (isComplete) kept.answers.delete(key);
-    else if (verdict === 'synced' && this.#host.shown.operationCount === 0) kept.reads.unstorable(request);
+    else if (verdict === 'synced' && this.#host.shown.operationCount === 0 && answer.result.data)
+      kept.reads.unstorable(request);
     kept.wake();
   }
 

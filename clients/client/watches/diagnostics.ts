@@ -125,8 +125,10 @@ interface TriedMutation {
 /** These make sense only online, and no option would queue them. */
 const onlineMutations: ReadonlySet<string> = new Set(['setPresence', 'uploadAttachment', 'fetchAttachment', 'undo']);
 
-const queueHint = 'share its resolver, or describe its effect in the option optimistic';
-const rowsHint = 'or preload a query that reads the same rows. A missing row proves nothing, even by a unique field';
+const queueHint = 'if it should work offline, share its resolver, or describe its effect in the option optimistic';
+const rowsHint =
+  'or preload a query that reads the same rows. A missing row proves nothing, even by a unique field. ' +
+  'To look for an id in several collections, use the tool locate';
 const outsideScopes = 'it writes a document that the device lacks: read that in a query first, or add a scope for it';
 
 /** @returns undefined if the mutation shows its effect offline, or if it is too early to tell */

@@ -39,8 +39,9 @@ async function answer(sources: Sources, request: ClientRequest, policy: Policy):
       sources.link.connection.status.get().isConnected && device?.session.shown.files.hasBlank(local);
     return (lacksPicture && (await fromServer(sources, request))) || resultFrom('device', local.result);
   }
-  device?.warnings.serverAsked(request);
-  return (await fromServer(sources, request)) ?? (await offline(sources, request, policy));
+  const result = await fromServer(sources, request);
+  device?.warnings.serverAsked(request, result);
+  return result ?? (await offline(sources, request, policy));
 }
 
 /** @returns undefined if the server does not answer, or does not get the user's earlier writes */

@@ -35,8 +35,13 @@ export class Warnings {
     this.#session = session;
   }
 
-  serverAsked(request: ClientRequest): void {
-    if (request.kind === 'query')
+  /**
+   * A query that the server fails, such as a user's after the sign-out, has nothing to keep for offline use.
+   * @param answer undefined if the server cannot be reached
+   */
+  serverAsked(request: ClientRequest, answer: { readonly data?: unknown } | undefined): void {
+    const hasFailed = answer !== undefined && !answer.data;
+    if (request.kind === 'query' && !hasFailed)
       void this.#warn(subjectOf(request), ({ offlineWarning }) => offlineWarning(this.#session, request));
   }
 

@@ -227,13 +227,17 @@ export class RunningWatch {
     const { link } = this.#sources;
     const { request } = this.#watch;
     const signal = this.#begin('server');
-    usableDevice(this.#sources)?.warnings.serverAsked(request);
+    const warnings = usableDevice(this.#sources)?.warnings;
     const atServer = new ServerWatch(link, identifying(request), {
       next: (result) => {
+        warnings?.serverAsked(request, result);
         const isFirst = ['askingServer', 'serverUnreachable'].includes(this.#machine.state.kind);
         this.#serverAnswered(new ServerAnswer(result, request), !isFirst || link.connection.glance() === 'same');
       },
-      offline: (refusal) => this.#send({ kind: 'serverFailed', refusal: refusal?.errors }),
+      offline: (refusal) => {
+        warnings?.serverAsked(request, undefined);
+        this.#send({ kind: 'serverFailed', refusal: refusal?.errors });
+      },
       interrupted: () => this.#send({ kind: 'serverInterrupted' }),
       ended: () => this.#send({ kind: 'serverEnded' }),
       raiseToken: (token) => this.#raiseToken(token),

@@ -1,5 +1,5 @@
 /** An interface whose types have a collection each, so that an id does not say where its document is. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as t from '../../../definitions/language.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 
@@ -93,4 +93,42 @@ it("a missing value of a non-null field has GraphQL's message with maskErrors: f
   const { errors } = await site.user('ann').execute(task, { id: 'none' });
 
   expect(errors).toMatchObject([{ message: 'Cannot return null for non-nullable field Query.task.' }]);
+});
+
+describe('a device', () => {
+  async function offlineWith(ofPage) {
+    const site = await openSite();
+    onTestFinished(() => site[Symbol.asyncDispose]());
+    const phone = await site
+      .user('ann')
+      .device({ autoSync: true, sync: [{ collection: 'chores' }], resolvers: ofPage });
+    await phone.goOffline();
+    return phone;
+  }
+
+  it.each([
+    ['{ chores { id } }', (chore) => chore, 'chores must be a list'],
+    ['{ chores { id } }', () => [null], 'chores.0 must be a value, because its type is non-null'],
+    ['{ chores { id } }', (chore) => [{ ...chore }], 'chores.0 must be a Chore that a tool has given, not a copy'],
+    ['{ task(id: "sweep") { id } }', () => ({ id: 'sweep' }), 'task must be a document, or have a __typename'],
+  ])('says how the result of a resolver misses its type: %s %#', async (query, resultOf, message) => {
+    const resolve = (_, __, { get }) => resultOf(get('chores', 'sweep'));
+    const phone = await offlineWith({ Query: { chores: resolve, task: resolve } });
+
+    expect((await phone.execute(query)).errors?.[0].message).toContain(message);
+  });
+
+  it('recommends locate to a mutation that tries one collection after the other', async () => {
+    const warning = new Promise((resolve) => {
+      const warn = vi.spyOn(console, 'warn').mockImplementation(resolve);
+      onTestFinished(() => warn.mockRestore());
+    });
+    const rename = (_, { id, title }, { get, update }) =>
+      update(get('bugs', id) ? 'bugs' : 'chores', id, { set: { title } });
+    const phone = await offlineWith({ Mutation: { rename } });
+
+    await phone.execute('mutation { rename(id: "sweep", title: "Mop") { id } }');
+
+    expect(await warning).toContain('use the tool locate');
+  });
 });

@@ -1,4 +1,5 @@
 /** A forum whose resolvers are written the obvious way, and Ann's device with `autoSync`. */
+import { GraphQLError } from 'graphql';
 import { expect } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import * as presentLanguage from '../../../../definitions/language.ts';
@@ -133,6 +134,11 @@ const definitionsIn = (t: typeof presentLanguage) =>
         idAt: f.id({ args: { n: f.arg.int({ required: true }) }, resolve: shared(Query.idAt) }),
         isTaken: f.boolean({ args: { slug: f.arg.string({ required: true }) }, resolve: shared(Query.isTaken) }),
         motto: f.string({ resolve: () => 'Be kind' }),
+        secret: f.string({
+          resolve() {
+            throw new GraphQLError('Sign in', { extensions: { code: 'UNAUTHENTICATED' } });
+          },
+        }),
       }));
       builder.objectField('Topic', 'replyCount', (f) => f.int({ resolve: shared(Topic.replyCount) }));
       builder.objectField('Topic', 'thread', (f) => f.field({ type: thread, resolve: shared(Topic.thread) }));

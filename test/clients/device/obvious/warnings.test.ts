@@ -1,4 +1,5 @@
 /** In development, the console tells an online developer what would not work offline. */
+import type { FormattedExecutionResult } from 'graphql';
 import { beforeEach, expect, it } from 'vitest';
 import type { ClientBundle } from '../../../world/device.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
@@ -75,6 +76,19 @@ it('says nothing about operations that work offline, also while their rows load'
   await client.execute('mutation { upvote(n: 17) { title } }');
   await settled();
 
+  expect(lines).toEqual([]);
+});
+
+it('says nothing about a query that the server fails, as it has nothing to keep', async () => {
+  const { client, lines } = await openPage();
+  const codes: unknown[] = [];
+  const note = ({ errors }: FormattedExecutionResult) => codes.push(errors?.[0]?.extensions?.code);
+
+  client.watch('query Watched { secret }', {}, note);
+  note(await client.execute('query Once { secret }'));
+  await settled();
+
+  expect(new Set(codes)).toEqual(new Set(['UNAUTHENTICATED']));
   expect(lines).toEqual([]);
 });
 
