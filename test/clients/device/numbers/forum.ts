@@ -30,7 +30,7 @@ function topicsWith(reserve: number | undefined) {
 
 export type Collections = { readonly topics: ReturnType<typeof topicsWith> };
 
-interface Topic {
+export interface Topic {
   readonly title: string | null;
   readonly number: number | null;
 }
@@ -127,8 +127,11 @@ const byTitle = (data: unknown): Readonly<Record<string, number | null>> =>
 
 export const numbersOn = async (client: Client) => byTitle((await client.execute(list)).data);
 
-export const numbersAt = async (server: TestServer) =>
-  byTitle(await asAdmin(server, '{ topics(first: 1000) { nodes { title number } } }'));
+const listAt = (server: TestServer) => asAdmin(server, '{ topics(first: 1000) { nodes { title number } } }');
+
+export const topicsAt = async (server: TestServer) => ((await listAt(server)) as Listed).topics.nodes;
+
+export const numbersAt = async (server: TestServer) => byTitle(await listAt(server));
 
 /** @returns the number that the user is shown */
 export async function create(client: Client, title: string): Promise<number | null | undefined> {

@@ -1,6 +1,6 @@
 /** Judges the numbers of a simulated forum from outside: by what sites have stored, and what users were shown. */
 
-type ByTitle = Readonly<Record<string, number | null>>;
+import type { Topic } from './forum.ts';
 
 /** By number, the title of the topic that has had it. Removed topics stay in it. */
 export type History = ReadonlyMap<number, string>;
@@ -15,24 +15,37 @@ export class NumberJudge {
     return new Map(this.#history);
   }
 
-  /** Call it with all topics of a site, before anything can remove one. */
-  observe(topics: ByTitle): void {
-    for (const [title, number] of Object.entries(topics)) {
-      if (number === null) this.violations.add(`no number: ${title}`);
-      else this.#note(title, number);
+  /**
+   * Call it with all topics of a site, before anything can remove one. A mutation that has run at two sites shows twice
+   * at the spoke until the hub has dropped its second run (S8). That copy must have another number than the first.
+   */
+  observe(topics: readonly Topic[]): void {
+    const numbers = new Set<number>();
+    for (const { title, number } of topics) {
+      const name = String(title);
+      if (number === null) {
+        this.violations.add(`no number: ${name}`);
+        continue;
+      }
+      const former = this.#history.get(number) ?? name;
+      if (former !== name || numbers.has(number))
+        this.violations.add(`used twice: ${number}, by ${former} and ${name}`);
+      numbers.add(number);
+      this.#history.set(number, former);
+      const shown = this.shown.get(name) ?? number;
+      const isKept = topics.some((other) => other.title === title && other.number === shown);
+      if (!isKept) this.violations.add(`changed unheard: ${name}, from ${shown} to ${number}`);
     }
+  }
+
+  /** Like `observe`, for a site at rest, which has no such copy. */
+  observeAtRest(topics: readonly Topic[]): void {
+    this.observe(topics);
+    if (new Set(topics.map(({ title }) => title)).size < topics.length) this.violations.add('a topic exists twice');
   }
 
   /** A restore takes topics away, and their numbers with them. */
   restore(history: History): void {
     this.#history = new Map(history);
-  }
-
-  #note(title: string, number: number): void {
-    const former = this.#history.get(number) ?? title;
-    const shown = this.shown.get(title) ?? number;
-    if (former !== title) this.violations.add(`used twice: ${number}, by ${former} and ${title}`);
-    if (shown !== number) this.violations.add(`changed unheard: ${title}, from ${shown} to ${number}`);
-    this.#history.set(number, former);
   }
 }

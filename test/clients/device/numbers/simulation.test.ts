@@ -12,7 +12,7 @@ import type { Device, Tab } from '../../../world/device.ts';
 import type { Site, Spoke } from '../../../world/site.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
-import { create, forum, memberToken, numberedBody, numbersAt, resolvers, settings } from './forum.ts';
+import { create, forum, memberToken, numberedBody, resolvers, settings, topicsAt } from './forum.ts';
 import { type History, NumberJudge } from './number-judge.ts';
 
 const tabOptions = { sync: [{ collection: 'topics' }], resolvers };
@@ -124,7 +124,7 @@ class Forum {
       expect(client.status.get()).toMatchObject({ waiting: 0, refused: [] });
     }
     await this.#world.settled();
-    await this.#observe();
+    for (const site of [this.#hub, ...this.#spokes]) this.judge.observeAtRest(await topicsAt(site.at(0)));
   }
 
   /** Devices go offline, so that the sites come to rest without their mutations. */
@@ -187,7 +187,7 @@ class Forum {
   }
 
   async #observe(): Promise<void> {
-    for (const site of [this.#hub, ...this.#spokes]) this.judge.observe(await numbersAt(site.at(0)));
+    for (const site of [this.#hub, ...this.#spokes]) this.judge.observe(await topicsAt(site.at(0)));
   }
 
   #anyServer() {
