@@ -158,6 +158,8 @@ function isMeantToQueue({ shown }: ReadSession, { document, operationName }: Cli
 
 /** Whether rows that the device lacks may be on their way. */
 function isLoading({ autoSync, link }: ReadSession): boolean {
-  if (link.connection.status.get().loading) return true;
+  const { isConnected, loading } = link.connection.status.get();
+  if (!isConnected) return false;
+  if (loading) return true;
   return [...(autoSync?.queries.values() ?? [])].some(({ request }) => autoSync?.verdictOn(request) === 'loading');
 }

@@ -23,10 +23,10 @@ async function openPage(mode = 'development') {
   const lines: string[] = [];
   const note = (...parts: unknown[]) => lines.push(parts.join(' '));
   forum.device.line.delay(20);
-  const { client } = forum.openTab({}, (globals) =>
-    load({ ...globals, console: { ...console, warn: note, error: note } }),
-  );
-  return { ...forum, client, lines };
+  const reopen = () =>
+    forum.openTab({}, (globals) => load({ ...globals, console: { ...console, warn: note, error: note } }));
+  const tab = reopen();
+  return { ...forum, tab, client: tab.client, reopen, lines };
 }
 
 const list = '{ topics(orderBy: { rank: ASC }, first: 3) { nodes { title } } }';
@@ -60,6 +60,18 @@ it.each([
   await settled();
 
   expect(lines).toEqual([expect.stringMatching(warning)]);
+});
+
+it('names a mutation without an effect after an offline restart too, when no rows can arrive', async () => {
+  const { client, tab, device, reopen, visit, lines } = await openPage();
+  await visit(client, list);
+  tab.kill();
+  device.goOffline();
+
+  await reopen().client.execute('mutation Vote { upvote(n: 15) { score } }');
+  await settled();
+
+  expect(lines).toEqual([expect.stringMatching(/Vote would show no effect offline:\n- .*add the scope/)]);
 });
 
 it('says nothing about operations that work offline, also while their rows load', async () => {
