@@ -298,6 +298,9 @@ export function typedOrder(
   { fields }: CollectionDefinition,
   inputs: readonly TypedInput[] | null | undefined,
 ): readonly OrderField[] {
+  // GraphQL makes a list of a single value, but a resolver's own argument comes as it was written.
+  if (inputs != null && !Array.isArray(inputs))
+    throw new BadUserInputError('orderBy', "must be a list, such as [{ createdAt: 'DESC' }]");
   checkOrderLength(inputs?.length ?? 0);
   return (inputs ?? []).map((input, index) => orderField(fields, input, `orderBy.${index}`));
 }

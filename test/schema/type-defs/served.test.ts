@@ -200,6 +200,15 @@ describe('resolvers', () => {
     expect(await nameNow()).toBe('Anna');
   });
 
+  it('are told that orderBy is a list', async () => {
+    const feed = (_, __, { find }) => ({ rows: find('topics', { orderBy: { number: 'ASC' } }) });
+    await using site = await openForum({ resolvers: { ...resolvers, Query: { ...resolvers.Query, feed } } });
+
+    const { errors } = await site.user('ann').execute('{ feed { rows { id } } }');
+
+    expect(errors).toMatchObject([{ message: expect.stringContaining('must be a list, such as [{ createdAt') }]);
+  });
+
   it('obey the rules of their caller', async () => {
     await using site = await openForum();
 
