@@ -31,7 +31,7 @@ export interface Device {
   readonly session: ReadSession;
   /** Undefined without `autoSync`. */
   readonly kept: Pick<KeptValues, 'of' | 'take' | 'wake'> | undefined;
-  readonly warnings: { serverAsked(request: ClientRequest): void };
+  readonly warnings: { serverAsked(request: ClientRequest, answer: { readonly data?: unknown } | undefined): void };
 }
 
 /** Where a read can get its answer. */
