@@ -237,8 +237,9 @@ export class Engine implements LocalEngine {
 
   hasEffect(operation: QueuedOperation): boolean {
     let hasWrites = false;
-    this.#replay(operation, this.#store).writes.each(() => {
-      hasWrites = true;
+    this.#replay(operation, this.#store).writes.each((collection) => {
+      // A run writes the records of its files, even if its resolver then cannot store them in a document.
+      if (collection !== attachmentsCollection) hasWrites = true;
     });
     return hasWrites;
   }

@@ -1,5 +1,5 @@
 /** What a resolver that was written for another server and an ORM does without thinking. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import * as t from '../../../definitions/language.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 
@@ -44,4 +44,18 @@ it('gives a shared resolver the same info at the server and on a device', async 
     });
     expect((await end.execute('mutation { act }')).data).toEqual({ act: 'mutation Mutation.act' });
   }
+});
+
+it('warns of an upload that shows no effect offline, although the device stores its file', async () => {
+  const add = (_, __, { find, upsert }) => upsert('photos', { user: find('users')[0]?._id })._id;
+  const resolvers = { Query: { hi: () => 'hi' }, Mutation: { add } };
+  await using site = await siteWith('type Query { hi: String } type Mutation { add(file: Upload!): ID }', resolvers);
+  const phone = await site.user('ann').device({ autoSync: true, resolvers });
+  await phone.goOffline();
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+
+  await phone.execute('mutation Add($file: Upload!) { add(file: $file) }', { file: new File(['tide'], 'a.txt') });
+
+  await expect.poll(() => warn.mock.calls.join()).toContain('Add would show no effect offline');
 });
