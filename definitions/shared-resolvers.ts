@@ -10,7 +10,9 @@ export interface ResolverInfo {
 }
 
 /** As a method it also takes a function that declares narrower types. */
-type Resolver<Parent, Tools> = { resolve(parent: Parent, args: never, tools: Tools, info: ResolverInfo): unknown }['resolve'];
+type Resolver<Parent, Tools> = {
+  resolve(parent: Parent, args: never, tools: Tools, info: ResolverInfo): unknown;
+}['resolve'];
 
 type Fields<Parent, Tools> = Readonly<Record<string, Resolver<Parent, Tools>>>;
 

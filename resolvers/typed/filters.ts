@@ -218,7 +218,7 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
 
 /** GraphQL validates the filters of its arguments, but not those that a resolver writes. */
 function checkKinds(conditions: TypedInput, kinds: readonly string[], argument: string, remedy = ''): void {
-  const stray = Object.keys(conditions).find((kind) => !kinds.includes(kind));
+  const stray = Object.keys(conditions).find((kind) => conditions[kind] !== undefined && !kinds.includes(kind));
   if (stray === undefined) return;
   throw new BadUserInputError(`${argument}.${stray}`, `is not a condition: use ${kinds.join(' or ')}${remedy}`);
 }

@@ -41,8 +41,13 @@ type AnyNames = PothosSchemaTypes.ExtendDefaultTypes<{
 }>;
 
 type OpenBuilder = PothosSchemaTypes.SchemaBuilder<AnyNames>;
-type OutputFields = Pick<PothosSchemaTypes.RootFieldBuilder<AnyNames, unknown, 'Object'>, 'field' | 'listRef' | 'arg'>;
 type InputFields = Pick<PothosSchemaTypes.InputFieldBuilder<AnyNames, 'Arg'>, 'listRef'>;
+
+/** What the builders of fields have in common. That of subscriptions takes other options than the rest. */
+interface OutputFields
+  extends Pick<PothosSchemaTypes.RootFieldBuilder<AnyNames, unknown, 'Object'>, 'listRef' | 'arg'> {
+  field(options: object): FieldMap[string];
+}
 
 /** What graphql-upload and Yoga call the scalar of files. */
 const uploadNames: readonly string[] = ['Upload', 'File'];

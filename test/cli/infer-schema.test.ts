@@ -216,7 +216,7 @@ it('stores no password, no count of a list, and nothing that depends on the user
     type Photo { id: ID!, user: User, userNumber: Int, comments: [Comment], commentNumber: Int!, commentsCount: Int! }
     type Comment { id: ID!, photo: Photo }`);
 
-  expect(Object.keys(fields.User)).toEqual(['phoneNumber']);
-  expect(Object.keys(fields.Photo)).toEqual(['user', 'userNumber']);
+  expect(Object.keys(fields.User ?? {})).toEqual(['phoneNumber']);
+  expect(Object.keys(fields.Photo ?? {})).toEqual(['user', 'userNumber']);
   expect(notes).toContain('User.password is not stored: devices get whole documents');
 });

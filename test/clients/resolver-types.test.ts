@@ -71,7 +71,7 @@ const compilerOptions = {
 
 it("an app compiles with the generated types and the manual's options, and a wrong value does not", async () => {
   const context = blockOf('docs/clients/codegen.md', 'ts', 'test').text;
-  const config = new Function(`return ${/config = (.*);/s.exec(context)[1]}`)();
+  const config = new Function(`return ${/config = (.*);/s.exec(context)?.[1]}`)();
   const generated = await codegen({
     filename: 'generated.ts',
     schema: parse(sdl),

@@ -16,7 +16,7 @@ const page = 'docs/guide/bring-your-server.md';
 const example = blockOf(page, 'ts', 'collections').text;
 
 function runCommand(name: string, cwd: string, env = {}) {
-  const { text } = blocksOf(page).find((block) => block.text.startsWith(`npx tideline ${name}`));
+  const { text } = blocksOf(page).find((block) => block.text.startsWith(`npx tideline ${name}`)) ?? expect.fail(name);
   const words = text.trim().split(' ').slice(2);
   return promisify(execFile)(process.execPath, [join(root, 'scripts/cli.js'), ...words], {
     cwd,
@@ -26,7 +26,7 @@ function runCommand(name: string, cwd: string, env = {}) {
 
 it('infer proposes a collection for the stored type of the SDL', async () => {
   await using folder = await temporaryFolder();
-  await writeFile(join(folder.path, 'schema.graphql'), /const typeDefs = `([^`]*)`/.exec(example)[1]);
+  await writeFile(join(folder.path, 'schema.graphql'), /const typeDefs = `([^`]*)`/.exec(example)?.[1] ?? '');
 
   const { stdout } = await runCommand('infer', folder.path);
 
