@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import type { Resolvers } from '../../clients/client/client.ts';
 import { createTestSite } from '../../testing/testing.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, jwtSecret } from '../server/identity/tokens.ts';
@@ -48,18 +49,18 @@ it("the old API's answer is imported, and served with its old ids", async () => 
 });
 
 it('a user posts and votes across an offline restart, and has one vote however many devices they use', async () => {
-  const { default: collections, resolvers } = await definitionsOf(page);
+  const { default: collections, resolvers } = await definitionsOf<{ resolvers: Resolvers }>(page);
   await using site = await createTestSite({ collections });
   const ann = site.user('ann');
   const feed = '{ feed { rows { title score hasVoted } } }';
   const vote = 'mutation ($id: ID!) { vote(id: $id) { score } }';
-  const { data } = await site.user('bob').execute('mutation { post(title: "Tides") { id } }');
+  const { data } = await site.user('bob').execute<{ post: { id: string } }>('mutation { post(title: "Tides") { id } }');
   const phone = await ann.device({ autoSync: true, resolvers });
   const tablet = await ann.device({ autoSync: true, resolvers });
   for (const device of [phone, tablet]) {
     await device.client.preload(feed);
     await device.goOffline();
-    await device.execute(vote, data.post);
+    await device.execute(vote, data?.post);
   }
   await phone.execute('mutation { post(title: "Waves") { id } }');
   await phone.restart();
@@ -69,7 +70,7 @@ it('a user posts and votes across an offline restart, and has one vote however m
   ];
 
   expect((await phone.execute(feed)).data).toEqual({ feed: { rows } });
-  expect((await phone.execute(vote, data.post)).errors).toMatchObject([{ message: 'You have voted already' }]);
+  expect((await phone.execute(vote, data?.post)).errors).toMatchObject([{ message: 'You have voted already' }]);
 
   await phone.goOnline();
   await tablet.goOnline();

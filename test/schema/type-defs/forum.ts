@@ -1,4 +1,7 @@
-/** A forum that was written SDL first: with a union, interfaces, enums, inputs, scalars and integer ids. */
+/**
+ * A forum that was written SDL first: with a union, interfaces, enums, inputs, scalars and integer ids. Like most ported
+ * resolver maps, those of this folder have no types, so tsconfig.json leaves it out.
+ */
 import { GraphQLError, GraphQLScalarType } from 'graphql';
 import * as t from '../../../definitions/language.ts';
 

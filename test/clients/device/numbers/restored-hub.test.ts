@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { logLimits } from '../../../../common/limits/log.ts';
 import { allowLoggedError } from '../../../servers/failure-guard.ts';
+import type { Site } from '../../../world/site.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
 import { create, forum, memberToken, numbersAt, resolvers, settings } from './forum.ts';
@@ -13,7 +14,7 @@ it('C30: if a restored hub gives a number that an absent spoke has used, both to
   const spoke = await hub.openSpoke('north', { kind: 'branch' });
   await world.settled();
   const backup = await hub.backup();
-  async function post(user: string, site) {
+  async function post(user: string, site: Site) {
     const device = await world.openDevice({ name: user, server: site.at(0), token: await memberToken(user) });
     const { client } = device.openTab({ sync: [{ collection: 'topics' }], resolvers });
     await client.synced();
