@@ -40,6 +40,7 @@ const tools = new Set([
   'vega-datasets',
   '@gql.tada/internal',
   '@graphql-codegen/core',
+  '@graphql-codegen/typescript',
   '@envelop/core',
   '@sentry/node',
   '@pothos/core',
