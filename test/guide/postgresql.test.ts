@@ -160,5 +160,7 @@ it('After a gap, the sink copies what the dropped events had', async () => {
 
   await site.post('/sinks/postgres/resume');
   await shows('50|50', 'select count(*), count(points) from issues');
-  expect(await (await fetch(`${site.url}/metrics`, { headers: admin })).text()).toMatch(/sink_missed_total\S+ [1-9]/);
+  // The rows are in PostgreSQL before the handler has returned, and so before the server counts the gap.
+  const metrics = async () => (await fetch(`${site.url}/metrics`, { headers: admin })).text();
+  await expect.poll(metrics).toMatch(/sink_missed_total\S+ [1-9]/);
 });
