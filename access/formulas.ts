@@ -45,7 +45,7 @@ const runningMutation = '(mutation)';
 const mutationsOf = ({ through }: Rule | UpdateRule): readonly Formula[] =>
   through ? [{ kind: 'oneOf', field: runningMutation, values: through }] : [];
 
-/** The mutations that a formula names by `through`. */
+/** Lists the mutations that the formula's `through` rules name, anywhere among its parts. */
 export function mutationsIn(formula: Formula): readonly string[] {
   if ('parts' in formula) return [...new Set(formula.parts.flatMap(mutationsIn))];
   return formula.kind === 'oneOf' && formula.field === runningMutation ? formula.values : [];

@@ -99,11 +99,9 @@ export class ApiNames {
   #yield(definition: CollectionDefinition, custom: ReadonlySet<string>): void {
     const { name: collection, type } = definition;
     const rename = (key: string, name: string) => this.#yielded.set(key, { collection, name });
-    for (const [name] of typeNames(definition))
-      if (name !== type && custom.has(name)) rename(name, this.takeType(name));
-    for (const [enumeration] of enumerationsIn(definition.fields))
-      for (const name of enumerationTypes(enumeration))
-        if (custom.has(name) && !this.#yielded.has(name)) rename(name, this.takeType(name));
+    // Several collections may share an enumeration, which is renamed only once.
+    for (const name of yieldingTypes(definition))
+      if (custom.has(name) && !this.#yielded.has(name)) rename(name, this.takeType(name));
     for (const [name, ...roots] of rootFields(definition))
       for (const root of roots)
         if (custom.has(nameKey(name, root))) rename(fieldKey(capitalised(root), name), this.#take(name, [root]));
@@ -120,9 +118,17 @@ export class ApiNames {
   }
 }
 
-const keysOf = (definition: CollectionDefinition): readonly string[] => [
+const generatedTypes = (definition: CollectionDefinition): readonly string[] => [
   ...Array.from(typeNames(definition), ([name]) => name),
   ...[...enumerationsIn(definition.fields)].flatMap(([enumeration]) => enumerationTypes(enumeration)),
+];
+
+/** The type of the documents keeps its name, because an app's type of that name shows them. */
+const yieldingTypes = (definition: CollectionDefinition): readonly string[] =>
+  generatedTypes(definition).filter((name) => name !== definition.type);
+
+const keysOf = (definition: CollectionDefinition): readonly string[] => [
+  ...generatedTypes(definition),
   ...rootFields(definition).flatMap(([name, ...roots]) => roots.map((root) => nameKey(name, root))),
 ];
 

@@ -259,7 +259,7 @@ export interface Definitions {
   readonly history?: { readonly days: number; readonly bytes: number } | undefined;
   /** The claims of a cookie that its user's device gets, besides `sub`. */
   readonly deviceClaims?: readonly string[] | undefined;
-  /** Undefined without `typeDefs`. */
+  /** The app's `typeDefs` with its two resolver maps. Undefined if it has no `typeDefs`. */
   readonly ownSchema?: OwnSchema | undefined;
   readonly extend?: Extension | undefined;
   readonly pothos?: PothosOptions | undefined;

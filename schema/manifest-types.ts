@@ -137,7 +137,7 @@ class TypeList {
   #described(type: GraphQLNamedType): ManifestType {
     const { builtIn } = this.#names;
     if (this.#isClosed(type)) return { opaque: true };
-    // A device passes the ids of files on as they are. So does a released one, which knows no scalar of this name.
+    // On a device, an upload is an attachment's id. Clients of 0.3.0 know no scalar `Upload`, and pass it unchanged.
     if (isScalarType(type) && isUploadScalar(type)) return { scalar: 'Upload' };
     if (type.extensions.isPlain) return { scalar: '', isPlain: true };
     if (isScalarType(type)) return { scalar: Object.keys(scalars).find((name) => builtIn(name) === type.name) ?? '' };

@@ -9,7 +9,7 @@ import { type Fields, type Narrowing, narrowedSchema } from './narrowed-schema.t
 export interface DeclaredTypes {
   readonly warnings: readonly string[];
   addTo(builder: Builder): void;
-  /** Adds what the builder has no option for. */
+  /** Adds what Pothos cannot: the SDL's directives, its `__resolveType` functions, and its type of `_id`. */
   complete(schema: GraphQLSchema): GraphQLSchema;
 }
 

@@ -23,7 +23,8 @@ function flat(code: Code): string {
 /** As formatters have it, the last object or list of a call begins on the call's line if all before it fits there. */
 export function laidOut(code: Code, indent: string, used = indent.length): string {
   if (typeof code === 'string' || used + flat(code).length < lineColumns) return flat(code);
-  const [others, last] = [code.parts.slice(0, -1), code.parts.at(-1) ?? ''];
+  const others = code.parts.slice(0, -1);
+  const last = code.parts.at(-1) ?? '';
   const start = `${code.open}${others.map((part) => `${flat(part)}, `).join('')}`;
   const isHugged = code.close === ')' && !isText(last) && last.close !== ')' && !start.endsWith('}, ');
   if (isHugged && indent.length + start.length < lineColumns) return `${start}${laidOut(last, indent, lineColumns)})`;

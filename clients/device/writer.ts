@@ -35,7 +35,10 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   readonly writes: ByDocument<Slot>;
   /** The keypaths whose values it replaces or removes, without those that the server sets. */
   readonly replaced: Replaced[] = [];
-  /** V24. The documents that it creates under a chosen id, or with a reserved number. */
+  /**
+   * V24. The documents that the mutation creates under a chosen id, or with a reserved number. Later mutations may
+   * build on them, and are refused if this one is.
+   */
   readonly created: IdRead[] = [];
   readonly shownRows = new ShownRowNotes(({ collection, id }) => Boolean(this.slot(collection, id)));
   /** Whether it has come to a removal in a collection that has dependents. */

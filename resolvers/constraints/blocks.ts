@@ -45,7 +45,7 @@ function rangesOf(ascending: readonly number[]): readonly Range[] {
 export interface BlockRun {
   readonly writer: DocumentWriter;
   readonly indexes: RunIndexes;
-  /** Whether linked sites share the sequence. */
+  /** Whether a hub and its spokes all number their documents from this one sequence. */
   readonly isShared: boolean;
   /** Whether the order is that of another site, whose transaction may still fail and then ask again. */
   readonly isRemote: boolean;

@@ -10,7 +10,7 @@ import { NumberAssignment, type ReservedNumbers, sequenceName } from './reserved
 import type { RunIndexes } from './run-indexes.ts';
 import { partsOf } from './sequences.ts';
 
-/** One device of one user. */
+/** Says whose block of reserved numbers is meant: `subject` is the user's id, and `holder` names their device. */
 export interface BlockHolder {
   readonly subject: string;
   readonly holder: string;

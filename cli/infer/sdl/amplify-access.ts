@@ -51,7 +51,7 @@ function embedsRules({ types }: Schema, field: SchemaField): boolean {
 export interface Layout {
   readonly model: SchemaType;
   readonly collection: PlannedCollection;
-  /** By the name of an attribute, or of the field that shows a reference. The primary key is `_id`. */
+  /** Maps each field name of the Amplify model to its name in the collection. The primary key maps to `_id`. */
   readonly names: ReadonlyMap<string, string>;
 }
 

@@ -47,6 +47,15 @@ export function amplifyPlan(schema: Schema, report: Report): Plan {
 const ownersIn = ({ ofModel, ofFields }: ModelRules) =>
   [...ofModel, ...[...ofFields.values()].flat()].flatMap(({ who }) => (who.kind === 'owner' ? who : []));
 
+/** Amplify stores foreign keys, owners and timestamps even if the schema does not declare them. */
+function withImpliedFields(model: SchemaType, texts: readonly string[], times: readonly string[]): SchemaType {
+  const fields = new Map(model.fields);
+  const add = (key: string, type: string) => fields.set(key, fields.get(key) ?? impliedField(key, type, model.node));
+  for (const key of texts) add(key, 'String');
+  for (const key of times) add(key, 'AWSDateTime');
+  return { ...model, fields };
+}
+
 function planFields(
   model: SchemaType,
   collection: PlannedCollection,
@@ -57,12 +66,8 @@ function planFields(
   const names = new Map<string, string>();
   const place = placeIn(model, collection);
   const stamps = timestampsOf(model);
-  const implied = [
-    ...[...relations.keys(), ...ownersIn(rules).map(({ key }) => key)].map((key) => [key, 'String'] as const),
-    ...[...stamps.keys()].map((key) => [key, 'AWSDateTime'] as const),
-  ];
-  const all = { ...model, fields: new Map(model.fields) };
-  for (const [key, type] of implied) if (!all.fields.has(key)) all.fields.set(key, impliedField(key, type, model.node));
+  const owners = ownersIn(rules).map(({ key }) => key);
+  const all = withImpliedFields(model, [...relations.keys(), ...owners], [...stamps.keys()]);
   names.set(idKeyOf(model) ?? '', '_id');
   for (const field of fieldsOf(all)) {
     if (names.has(field.name) || !isStored(model, field, context)) continue;

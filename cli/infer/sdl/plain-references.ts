@@ -24,39 +24,53 @@ interface End {
 const chosenList = /favou?rite|like|follow|bookmark|saved|star|watch|friend|related|similar|recommend|pinned/i;
 const ownerName = /^(?:author|owner|creator|(?:created|posted)By|parent)$/i;
 
-/** By the fields of the SDL. */
+/** Decides for each field between two stored types whether it stores the reference, or shows its reverse. */
 export function linksOf(context: Context): ReadonlyMap<SchemaField, Link> {
   const links = new Map<SchemaField, Link>();
   const ends = endsOf(context);
-  const between = new Map<string, End[]>();
-  for (const end of ends) {
-    const key = `${end.owner.name} ${end.to.name}`;
-    between.set(key, between.get(key) ?? []);
-    between.get(key)?.push(end);
-  }
+  const between = byTypes(ends);
   const opposites = (end: End) =>
     (between.get(`${end.to.name} ${end.owner.name}`) ?? []).filter((one) => one !== end && !links.has(one.field));
-  // The surest pairs choose first.
-  for (const fits of [sharesStem, isUsualPair, isOnlyPair, isManyToMany]) {
-    for (const list of ends) {
-      if (!list.isList || links.has(list.field) || isReserved(list.name, true)) continue;
-      const others = opposites(list);
-      const [back, rival] = others.filter((other) => fits(list, other, others));
-      if (back === undefined || rival !== undefined) continue;
-      links.set(list.field, { kind: 'reverse', to: list.to });
-      links.set(back.field, { ...storing(back), reverse: list.name });
-      if (fits === isUsualPair) continue;
-      const guess = `${list.owner.name}.${list.name} is taken for the reverse of ${back.owner.name}.${back.name}.`;
-      context.report.hints.add(list.field.node, guess);
-    }
+
+  function pair(reverse: End, stored: End): void {
+    links.set(reverse.field, { kind: 'reverse', to: reverse.to });
+    links.set(stored.field, { ...storing(stored), reverse: reverse.name });
   }
+
+  function pairIfUnrivalled(list: End, fits: (list: End, back: End, others: readonly End[]) => boolean): void {
+    if (links.has(list.field)) return;
+    const others = opposites(list);
+    const [back, rival] = others.filter((other) => fits(list, other, others));
+    if (back === undefined || rival !== undefined) return;
+    pair(list, back);
+    if (fits === isUsualPair) return;
+    const guess = `${list.owner.name}.${list.name} is taken for the reverse of ${back.owner.name}.${back.name}.`;
+    context.report.hints.add(list.field.node, guess);
+  }
+
+  const lists = ends.filter(({ isList, name }) => isList && !isReserved(name, true));
+  // The surest pairs choose first.
+  for (const fits of [sharesStem, isUsualPair, isOnlyPair, isManyToMany])
+    for (const list of lists) pairIfUnrivalled(list, fits);
   for (const end of ends) {
     if (links.has(end.field)) continue;
     const keeper = opposites(end).find((other) => keepsIdOfPair(other, end));
-    links.set(end.field, keeper === undefined ? storing(end) : { kind: 'reverse', to: end.to });
-    if (keeper !== undefined) links.set(keeper.field, { ...storing(keeper), reverse: end.name });
+    if (keeper === undefined) links.set(end.field, storing(end));
+    else pair(end, keeper);
   }
   return links;
+}
+
+/** Groups the ends by the names of their owner and their target. */
+function byTypes(ends: readonly End[]): ReadonlyMap<string, readonly End[]> {
+  const between = new Map<string, End[]>();
+  for (const end of ends) {
+    const key = `${end.owner.name} ${end.to.name}`;
+    const group = between.get(key) ?? [];
+    group.push(end);
+    between.set(key, group);
+  }
+  return between;
 }
 
 const storing = ({ isList, name, to }: End) => ({ kind: isList ? 'many' : 'one', name, to }) as const;
@@ -72,15 +86,24 @@ function endsOf({ schema, collections }: Context): readonly End[] {
         const isComputed = field.lists > 1 || (!isList && field.parameters.length > 0);
         return isComputed ? [] : { owner, field, name: field.name, to, isList };
       }
-      const name = withoutId(field.name);
-      if (name === undefined || owner.fields.has(name) || isList) return [];
-      // An `Int` is the target's number, and not its `_id`.
-      if (field.type !== 'ID' && field.type !== 'String') return [];
-      const target = byLooseName.get(looseName(name));
-      const isShownSo = field.name === idField(name) && !isReserved(name, true);
-      return target === undefined || target === owner || !isShownSo ? [] : { owner, field, name, to: target, isList };
+      return isList ? [] : (endOfIdField(owner, field, byLooseName) ?? []);
     }),
   );
+}
+
+/** Takes a field such as `postId: ID` for the reference `post`, unless its type declares that too. */
+function endOfIdField(
+  owner: End['owner'],
+  field: SchemaField,
+  byLooseName: ReadonlyMap<string, End['to']>,
+): End | undefined {
+  const name = withoutId(field.name);
+  if (name === undefined || owner.fields.has(name)) return undefined;
+  // An `Int` is the target's number, and not its `_id`.
+  if (field.type !== 'ID' && field.type !== 'String') return undefined;
+  if (field.name !== idField(name) || isReserved(name, true)) return undefined;
+  const to = byLooseName.get(looseName(name));
+  return to === undefined || to === owner ? undefined : { owner, field, name, to, isList: false };
 }
 
 const isNamedAfterTarget = ({ name, to, isList }: End): boolean =>

@@ -295,7 +295,10 @@ export class Mutation {
     return event;
   }
 
-  /** Only the files in the variables are in memory. The upload of any other file would need the storage. */
+  /**
+   * Without the storage, only files in the mutation's variables can be uploaded, because they are in memory. So the
+   * mutation must not depend on the upload of any other file.
+   */
   async #requireUploads(cause: unknown): Promise<void> {
     const { fileVariables } = this.#call.request;
     const uploaded = fileVariables.length === 0 ? [] : await this.#host.uploadFromMemory(fileVariables);

@@ -14,7 +14,7 @@ export interface Survey {
   readonly needs: Needs;
   /** The needs stay the same until a change touches these reads, or a missing scope comes. */
   readonly reads: Reads;
-  /** Whether the needs may also change with the server's counts. */
+  /** Whether a resolver has used a `count` of the server. Another count may make the query read other rows. */
   readonly dependsOnCounts?: boolean;
   /** Why the device cannot run the query at all. */
   readonly errors?: readonly GraphQLFormattedError[] | undefined;
