@@ -40,6 +40,21 @@ export async function tidelineBackend(server: Tideline, rows: Rows): Promise<Bac
 
 const listsApp = { server: 'app/device/server.ts', indexes: ['issues (workspace, _id)'] };
 
+/** A database from an earlier run is complete if it has this index. */
+const lastIndex = 'one_membership';
+
+async function fill(sql: (text: string) => Promise<unknown>, rows: Rows, indexes: readonly string[]): Promise<void> {
+  for (const [name, make] of Object.entries(rows)) {
+    const all = make();
+    const columns = Object.keys(all[0] ?? {}).map((column) => `"${column}" text not null`);
+    const lines = all.map((row) => `${Object.values(row).join('\t')}\n`);
+    await sql(`drop table if exists ${name}; create table ${name} (${columns}, primary key (_id));
+      copy ${name} from stdin;\n${lines.join('')}`);
+  }
+  for (const index of indexes) await sql(`create index on ${index}`);
+  await sql(`create unique index ${lastIndex} on memberships (workspace, "user"); vacuum analyze`);
+}
+
 export async function zeroBackend(
   servers: Servers,
   { node, postgres }: Programs,
@@ -56,14 +71,8 @@ export async function zeroBackend(
     return run;
   };
   await servers.startPostgres(postgres, databasePort);
-  for (const [name, make] of Object.entries(rows)) {
-    const all = make();
-    const columns = Object.keys(all[0] ?? {}).map((column) => `"${column}" text not null`);
-    const lines = all.map((row) => `${Object.values(row).join('\t')}\n`);
-    await sql(`create table ${name} (${columns}, primary key (_id)); copy ${name} from stdin;\n${lines.join('')}`);
-  }
-  for (const index of app.indexes) await sql(`create index on ${index}`);
-  await sql('create unique index on memberships (workspace, "user"); vacuum analyze');
+  const { stdout } = await sql(`select indexname from pg_indexes where indexname = '${lastIndex}'`);
+  if (!stdout.includes(lastIndex)) await fill(sql, rows, app.indexes);
   await servers.startZero(node, port, databaseUrl, app.server);
   const secret = Buffer.from('only for measurements, 32 characters');
   return {

@@ -6,10 +6,11 @@
  * The parts `load`, `lines`, `returns` and `tasks` measure the sync beside the former release, whose name is `release`.
  * They run once, at the largest size of `--rows`; `lines` always has 3,000 rows.
  * The part `screens` measures `autoSync` with `--documents N` issues and `--navigations N`. Its names are `client`, `server`
- * and `zero`. `--data FOLDER` keeps the imported issues for the next run.
+ * and `zero`. `--data FOLDER` keeps the imported issues of both sides for the next run.
+ * The part `first-screens` measures the same app from the navigation, scripts included. `--documents 20000` makes it quick.
  * The part `encryption` compares an encrypted start with a plain one, at each size of `--rows`.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -26,6 +27,7 @@ import { measureEncryptedStart } from './encrypted-start.ts';
 import { measureFieldApp } from './field-app.ts';
 import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
+import { measureFirstScreens } from './screens/first-screens.ts';
 import { measureScreens } from './screens/screens.ts';
 import { load } from './sync/load.ts';
 import { runPart } from './sync/part.ts';
@@ -50,7 +52,7 @@ const isChosen = (name: string) => options.only?.split(',').includes(name) ?? tr
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
 const syncParts = { load, lines, returns, tasks };
-const parts = ['lists', 'field', 'screens', 'encryption', ...Object.keys(syncParts)];
+const parts = ['lists', 'field', 'first-screens', 'screens', 'encryption', ...Object.keys(syncParts)];
 if (![undefined, ...parts].includes(options.part)) throw new RangeError(`--part must be one of ${parts.join(', ')}`);
 const defaultParts = options.only === undefined ? parts : ['lists'];
 const chosenParts = options.part === undefined ? defaultParts : [options.part];
@@ -138,6 +140,8 @@ writes in the background, which no time here waits for. Neither server compresse
 \`npm ci --prefix bench/crowd/zero\` installs Zero.`;
 
 const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
+// PostgreSQL runs as another user, and must reach its own folder in this one.
+chmodSync(folder, 0o711);
 try {
   if (chosenParts.includes('lists')) {
     if (isChosen('client') || isChosen('tanstack')) await withOurServer(join(folder, 'site'), measureOurs);
@@ -150,12 +154,11 @@ try {
   }
   if (chosenParts.includes('field'))
     publish('A field app', await measureFieldApp(folder, Number(options.photos), Number(options.documents)));
+  const app = { issues: Number(options.documents), folder: options.data ?? folder, runs };
+  if (chosenParts.includes('first-screens')) publish('The first screen', await measureFirstScreens(app));
   if (chosenParts.includes('screens')) {
-    const counts = { issues: Number(options.documents), navigations: Number(options.navigations), runs };
-    publish(
-      'Screens that sync themselves',
-      await measureScreens({ ...counts, folder: options.data ?? folder, isChosen }),
-    );
+    const navigations = Number(options.navigations);
+    publish('Screens that sync themselves', await measureScreens({ ...app, navigations, isChosen }));
   }
   for (const [name, part] of Object.entries(syncParts))
     if (chosenParts.includes(name)) await runPart(part, name === 'lines' ? 3_000 : Math.max(...sizes), isChosen);

@@ -56,12 +56,20 @@ const idsOf = ({ process: { pid, exitCode, signalCode } }: Child) =>
   pid === undefined || (exitCode ?? signalCode) !== null ? [] : treeOf(pid);
 
 export class Servers implements AsyncDisposable {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'tideline-zero-'));
+  readonly #folder: string;
+  readonly #isTemporary: boolean;
   /** PostgreSQL is the first. */
   readonly #children: Child[] = [];
   /** Keeps the time of workers that have ended. */
   readonly #secondsById = new Map<number, number>();
   #isStopped = false;
+
+  /** @param keptFolder keeps the database and Zero's replica for later runs. Every user must be able to reach it. */
+  constructor(keptFolder?: string) {
+    this.#isTemporary = keptFolder === undefined;
+    this.#folder = keptFolder ?? mkdtempSync(join(tmpdir(), 'tideline-zero-'));
+    mkdirSync(this.#folder, { recursive: true });
+  }
 
   /** The last output of a server that has ended. */
   get failure(): string | undefined {
@@ -74,11 +82,12 @@ export class Servers implements AsyncDisposable {
     const id = (option: string) => Number(execFileSync('id', [option, 'nobody']));
     const user = process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : undefined;
     chmodSync(this.#folder, 0o711);
-    mkdirSync(folder);
+    const isNew = !existsSync(folder);
+    if (isNew) mkdirSync(folder);
     if (user !== undefined) chownSync(folder, user.uid, user.gid);
     const options = { ...user, cwd: folder };
     const initial = ['-D', folder, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--locale=C', '--no-sync'];
-    execFileSync(join(postgres, '../initdb'), initial, options);
+    if (isNew) execFileSync(join(postgres, '../initdb'), initial, options);
     const settings = ['-D', folder, '-h', '127.0.0.1', '-p', `${port}`, '-k', '', '-c', 'wal_level=logical'];
     await this.#start(postgres, settings, options).said('ready to accept connections');
   }
@@ -133,7 +142,7 @@ export class Servers implements AsyncDisposable {
     for (const id of others.flatMap(idsOf)) unlessEnded(() => process.kill(id, 'SIGKILL'));
     // After SIGKILL the shared memory of PostgreSQL would stay.
     await Promise.all([database?.end('SIGQUIT'), ...others.map((child) => child.end('SIGKILL'))]);
-    rmSync(this.#folder, { recursive: true });
+    if (this.#isTemporary) rmSync(this.#folder, { recursive: true });
   }
 
   #start(command: string, args: readonly string[], options: SpawnOptions = {}): Child {

@@ -1,6 +1,6 @@
 /** A TCP proxy that acts as a mobile line. All connections share its rate, and a new connection costs a round trip. */
 import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../../test/servers/free-port.ts';
 
@@ -9,11 +9,17 @@ export interface Quality {
   readonly roundTripMilliseconds: number;
 }
 
+interface Target {
+  readonly port: number;
+}
+
 const perfect: Quality = { bytesPerSecond: Number.POSITIVE_INFINITY, roundTripMilliseconds: 0 };
 
 const packetBytes = 1_400;
 /** How far a sender may be ahead of the line. */
 const queueMilliseconds = 100;
+
+const urlAt = (port: number): string => `http://127.0.0.1:${port}`;
 
 async function until(time: number): Promise<void> {
   if (time > performance.now()) await sleep(time - performance.now());
@@ -25,25 +31,28 @@ export class Line implements Disposable {
   readonly bytes = { up: 0, down: 0 };
   readonly #quality: Quality;
   readonly #busyUntil = { up: 0, down: 0 };
-  readonly #listener = createServer({ allowHalfOpen: true, noDelay: true });
+  readonly #listeners: Server[] = [];
   readonly #sockets = new Set<Socket>();
   readonly #silent = new WeakSet<Socket>();
   #isDead = false;
 
-  private constructor(port: number, targetPort: number, quality: Quality) {
-    this.url = `http://127.0.0.1:${port}`;
+  private constructor(port: number, quality: Quality) {
+    this.url = urlAt(port);
     this.#quality = quality;
-    this.#listener.listen(port, '127.0.0.1').on('connection', (client) => {
-      const server = connect({ port: targetPort, host: '127.0.0.1', allowHalfOpen: true, noDelay: true });
-      void this.#carry(client, server, 'up');
-      void this.#carry(server, client, 'down');
-    });
   }
 
-  static async open({ port }: { readonly port: number }, quality = perfect): Promise<Line> {
-    const line = new Line(await freePort(), port, quality);
-    await once(line.#listener, 'listening');
+  static async open(target: Target, quality = perfect): Promise<Line> {
+    const port = await freePort();
+    const line = new Line(port, quality);
+    await line.#listen(port, target);
     return line;
+  }
+
+  /** Lets the same line lead to a further server. @returns the address of that server through the line */
+  async extendTo(target: Target): Promise<string> {
+    const port = await freePort();
+    await this.#listen(port, target);
+    return urlAt(port);
   }
 
   get allBytes(): number {
@@ -65,8 +74,18 @@ export class Line implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#listener.close();
+    for (const listener of this.#listeners) listener.close();
     this.cut();
+  }
+
+  async #listen(port: number, target: Target): Promise<void> {
+    const listener = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+      const server = connect({ port: target.port, host: '127.0.0.1', allowHalfOpen: true, noDelay: true });
+      void this.#carry(client, server, 'up');
+      void this.#carry(server, client, 'down');
+    });
+    this.#listeners.push(listener);
+    await once(listener.listen(port, '127.0.0.1'), 'listening');
   }
 
   async #carry(from: Socket, to: Socket, direction: 'up' | 'down'): Promise<void> {

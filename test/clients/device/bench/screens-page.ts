@@ -1,7 +1,7 @@
-/** The page of the part `screens` with `tideline/client`. */
+/** The page of the part `screens` with `tideline/client/lazy`. */
 import { offer } from '../../../../bench/device/screens/app.ts';
 import { mountOn } from '../../../../bench/device/screens/queries.ts';
-import { createClient, indexedDbStorage } from '../../../../clients/client/client.ts';
+import { createClient, indexedDbStorage } from '../../../../clients/client/lazy.ts';
 
 offer(({ url, token }) => {
   const storage = indexedDbStorage('bench');
