@@ -76,15 +76,18 @@ export function parseCronPattern(pattern: string): Pick<ScheduleDefinition, 'pat
 
 const dueAfterBy = (cron: Cron) => (time: number) => cron.nextRun(new Date(time))?.getTime();
 
+/** For a named zone, croner loads 8 MB of `Intl` tables. Every server reads its pattern for backups, which is in UTC. */
+const zoneOf = (timezone: string) => (timezone === 'UTC' ? { utcOffset: 0 } : { timezone });
+
 /** @throws {DefinitionError} */
 function cronOf(pattern: string, timezone: string): Cron {
   const refusal = (problem: string) => new DefinitionError(`its pattern ${problem}: ${patternRemedy}`);
-  const validation = Cron.validate(pattern, { timezone });
+  const validation = Cron.validate(pattern, zoneOf(timezone));
   if (!validation.valid)
     throw refusal(foreignMeaning(pattern) ?? `is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
   // croner takes an instant, too.
   if (pattern.includes(':')) throw refusal('is an instant');
-  const cron = new Cron(pattern, { timezone });
+  const cron = new Cron(pattern, zoneOf(timezone));
   if (cron.nextRun(new Date(0)) === null) throw refusal('is never due');
   return cron;
 }

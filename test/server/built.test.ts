@@ -30,11 +30,12 @@ function listingImports(list: string): string {
 
 const packageOf = (path: string) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
 
-async function startServer(checkout = root) {
+/** @param prelude code that runs before the server */
+async function startServer(checkout = root, prelude = '') {
   const folder = mkdtempSync(join(tmpdir(), 'tideline-built-'));
   const list = join(folder, 'imports.txt');
   const port = await freePort();
-  const args = ['--import', listingImports(list), join(checkout, 'dist/server/main.js')];
+  const args = ['--import', listingImports(list), '--import', asUrl(prelude), join(checkout, 'dist/server/main.js')];
   const child = startChild(process.execPath, args, { cwd: folder, env: { PORT: `${port}` } });
   const url = `http://127.0.0.1:${port}`;
   await child.said('/graphql\n');
@@ -80,6 +81,14 @@ it('A plain server starts and answers with few files, and without the libraries 
   ]);
   expect(server.ownFiles().length).toBeLessThan(30);
   expect(server.ownFiles().reduce((sum, path) => sum + statSync(path).size, 0)).toBeLessThan(4_500_000);
+});
+
+it('A plain server starts without Intl, whose tables of zones and languages would take 8 MB of memory', async () => {
+  await using server = await startServer(root, 'delete globalThis.Intl;');
+
+  const answer = await server.post('/graphql', { query: '{ __typename }' });
+
+  expect(await answer.json()).toMatchObject({ data: { __typename: 'Query' } });
 });
 
 it('A server without typeDefs does not load the code that serves them', async () => {
