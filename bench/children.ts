@@ -29,11 +29,6 @@ export class Compiled implements Disposable {
     symlinkSync(join(root, 'bench/node_modules'), join(this.#folder, 'bench/node_modules'));
   }
 
-  /** Lets the modules of a folder import the libraries of test/clients. */
-  linkLibraries(folder: string): void {
-    symlinkSync(join(root, 'test/clients/node_modules'), join(this.#folder, folder, 'node_modules'));
-  }
-
   /**
    * Runs a module to its end.
    * @param module its path from the root, without the extension

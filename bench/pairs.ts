@@ -17,18 +17,12 @@ export interface Work {
   readonly writers?: Sending['writers'];
 }
 
-type HeadersOf = (token: unknown) => readonly string[];
-
-const asBearer: HeadersOf = (token) => (token === undefined ? [] : [`Authorization: Bearer ${token}`]);
-
 /** A server and its users, each in a process of its own. The server answers the questions `port`, `cpu` and `token`. */
 export class Side implements AsyncDisposable {
   readonly server: Child;
   readonly #users: Child;
-  readonly #headersOf: HeadersOf;
 
-  constructor(compiled: Compiled, server: Child, headersOf = asBearer) {
-    this.#headersOf = headersOf;
+  constructor(compiled: Compiled, server: Child) {
     this.server = server;
     this.#users = new Child(compiled.start('bench/users', []));
   }
@@ -38,7 +32,7 @@ export class Side implements AsyncDisposable {
     const token = await this.server.ask('token', user);
     const sending: Sending = {
       port: await this.server.askNumber('port'),
-      headers: this.#headersOf(token),
+      headers: token === undefined ? [] : [`Authorization: Bearer ${token}`],
       query,
       variables: Array.from({ length: requests }, (_, index) => variablesOf(round * requests + index)),
       events,

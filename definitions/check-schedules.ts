@@ -76,7 +76,7 @@ export function parseCronPattern(pattern: string): Pick<ScheduleDefinition, 'pat
 
 const dueAfterBy = (cron: Cron) => (time: number) => cron.nextRun(new Date(time))?.getTime();
 
-/** For a named zone, croner loads 8 MB of `Intl` tables. Every server reads its pattern for backups, which is in UTC. */
+/** For a named zone, croner loads 8 MB of `Intl` tables. Every server reads a pattern in UTC, for its backups. */
 const zoneOf = (timezone: string) => (timezone === 'UTC' ? { utcOffset: 0 } : { timezone });
 
 /** @throws {DefinitionError} */

@@ -1,8 +1,7 @@
 /**
  * `npm run bench -- app` measures an issue tracker in three parts, of which `--part NAME` chooses one.
  *
- * `backend` measures unique values, sequences and sinks, and needs Redis. `--with COMMIT` and `--pairs P` choose the
- * comparison for a site that uses none of them, which is only printed.
+ * `backend` measures unique values, sequences and sinks, and needs Redis.
  *
  * `adapters` measures how a browser loads a member's issues, and needs Redis, Chromium and the packages of test/clients.
  *
@@ -17,7 +16,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
-import { compareWithCommit } from '../compare/with-commit.ts';
 import { publish } from '../publish.ts';
 import { measureAdapters } from './adapters/adapters.ts';
 import { measureBackend } from './backend/backend.ts';
@@ -36,8 +34,6 @@ const { values: options } = parseArgs({
     requests: { type: 'string', default: '100' },
     only: { type: 'string' },
     part: { type: 'string' },
-    with: { type: 'string', default: '0fe8186c' },
-    pairs: { type: 'string', default: '15' },
   },
 });
 const [issues, requests] = [Number(options.issues ?? 200_000), Number(options.requests)];
@@ -139,11 +135,7 @@ try {
   if (options.part === undefined || options.part === 'postgres') await measureQueries();
   if (isWanted('adapters'))
     publish('Loading in a browser', await measureAdapters(compiled, folder, Number(options.issues ?? 100_000)));
-  if (isWanted('backend')) {
-    publish('Unique values, sequences and sinks', await measureBackend(compiled, folder));
-    const pairs = Number(options.pairs);
-    if (pairs > 0) console.log((await compareWithCommit(compiled, options.with, { pairs, rounds: 10 })).join('\n'));
-  }
+  if (isWanted('backend')) publish('Unique values, sequences and sinks', await measureBackend(compiled, folder));
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

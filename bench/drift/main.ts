@@ -12,9 +12,12 @@ import { printResults } from '../publish.ts';
 import { markdownTable } from '../table.ts';
 import { measurePair, warmUpRounds } from './pair.ts';
 
+/** Release 0.3.0. */
+const fixedRelease = '9fcc75e0';
+
 const { values: options } = parseArgs({
   options: {
-    with: { type: 'string', default: '2786244' },
+    with: { type: 'string', default: fixedRelease },
     pairs: { type: 'string', default: '3' },
     rounds: { type: 'string', default: '5' },
     documents: { type: 'string', default: '210000' },

@@ -1,11 +1,9 @@
 /**
  * `npm run bench -- sites` measures linked sites. `--part cut,delay` runs some parts; each writes its own section of results.md.
- * `--scale 0.1` makes all sizes a tenth, and only prints. `--with COMMIT` and `--pairs P` are for the part `unlinked`,
- * which only prints, too: results.md compares no commits.
+ * `--scale 0.1` makes all sizes a tenth, and only prints.
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
-import { compareWithCommit } from '../compare/with-commit.ts';
 import { publish } from '../publish.ts';
 import { measureAbsence } from './absence.ts';
 import { measureCut } from './cut.ts';
@@ -19,18 +17,12 @@ const { values: options } = parseArgs({
   options: {
     part: { type: 'string' },
     scale: { type: 'string', default: '1' },
-    with: { type: 'string', default: '03a9b3cd' },
-    pairs: { type: 'string', default: '4' },
   },
 });
 const scale = Number(options.scale);
 if (!(scale > 0)) throw new Error('--scale is a number above 0');
 
-const measureUnlinked = ({ compiled, sized }: Bench) =>
-  compareWithCommit(compiled, options.with, { pairs: sized(Number(options.pairs)), rounds: sized(10) });
-
 const parts = new Map<string, readonly [title: string, measure: (bench: Bench) => Promise<readonly string[]>]>([
-  ['unlinked', ['a site without links', measureUnlinked]],
   ['delay', ['from a write to the other end', measureDelay]],
   ['first-contact', ['first contact', measureFirstContact]],
   ['cut', ['after a cut', measureCut]],
@@ -47,6 +39,6 @@ const chosen = (options.part?.split(',') ?? [...parts.keys()]).map((name) => {
 using compiled = new Compiled();
 for (const [title, measure] of chosen) {
   const lines = await measure({ compiled, sized: (size) => Math.ceil(size * scale) });
-  if (scale === 1 && measure !== measureUnlinked) publish(`Linked sites: ${title}`, lines);
+  if (scale === 1) publish(`Linked sites: ${title}`, lines);
   else console.log(`## ${title}\n\n${lines.join('\n')}\n`);
 }
