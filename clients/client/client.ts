@@ -2,14 +2,14 @@
 
 import type { AnyCollections } from './api/collection-types.ts';
 import type { Client, ClientOptions } from './api/types.ts';
+import { bundledChunks } from './chunks/bundled.ts';
 import { clientOf } from './create-client.ts';
 import { ChunkLoader } from './session/chunk-loader.ts';
 import * as secondChunk from './session/second-chunk.ts';
-import * as sitesChunk from './sites-chunk.ts';
 
 export * from './exports.ts';
 
 /** @throws {RequestError} an option is wrong */
 export function createClient<Collections = AnyCollections>(options: ClientOptions<Collections>): Client<Collections> {
-  return clientOf(options, new ChunkLoader(async () => secondChunk), async () => sitesChunk);
+  return clientOf(options, new ChunkLoader(async () => secondChunk).begin(), bundledChunks);
 }

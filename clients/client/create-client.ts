@@ -3,25 +3,25 @@ import { addressLimits } from '../../common/limits/addresses.ts';
 import type { Fetch } from '../connection/http.ts';
 import { badInput } from '../connection/request-error.ts';
 import type { OptimisticFunctions } from '../device/engine.ts';
+import type { Addresses } from './addresses/addresses.ts';
 import type { Client, ClientOptions } from './api/types.ts';
+import { type FetchChunks, optionalChunksOf } from './chunks/optional-chunks.ts';
 import { DeviceClient } from './device-client.ts';
 import { ChunkLoader } from './session/chunk-loader.ts';
-import type * as sitesChunk from './sites-chunk.ts';
 
-type LoadSites = () => Promise<typeof sitesChunk>;
 type Options = Omit<ConstructorParameters<typeof DeviceClient>[0], 'url'>;
 
-/** @param loadSites is called only if `url` has several addresses, or if a site gives or accepts offline passes */
 export function clientOf<Collections>(
   options: ClientOptions<Collections>,
   chunk: ChunkLoader,
-  loadSites: LoadSites,
+  fetchChunks: FetchChunks,
 ): Client<Collections> {
   // The types of collections and documents exist only for the compiler.
   const optimistic = options.optimistic as OptimisticFunctions | undefined;
-  const given = { ...options, optimistic, passCode: { load: loadSites, app: options } };
+  const optional = optionalChunksOf(fetchChunks);
+  const given = { ...options, optimistic, optional, passCode: { load: () => optional.sites.load(), app: options } };
   const { url } = options;
-  const client = isList(url) ? withList(url, given, chunk, loadSites) : new DeviceClient({ ...given, url }, chunk);
+  const client = isList(url) ? withList(url, given, chunk) : new DeviceClient({ ...given, url }, chunk);
   return client as Client<Collections>;
 }
 
@@ -31,21 +31,21 @@ const isList = (url: unknown): url is readonly string[] => Array.isArray(url);
 const isAddress = (url: unknown): boolean =>
   typeof url === 'string' && (/^https?:\/\/[^\s/]/i.test(url) || (/^[./]/.test(url) && 'location' in globalThis));
 
-function withList(given: readonly string[], options: Options, chunk: ChunkLoader, loadSites: LoadSites): DeviceClient {
+function withList(given: readonly string[], options: Options, chunk: ChunkLoader): DeviceClient {
   const urls = [...new Set(given)];
   const [first] = urls;
   if (first === undefined || urls.length > addressLimits.addresses || !urls.every(isAddress))
     throw badInput(`url: list 1 to ${addressLimits.addresses} addresses, such as http://127.0.0.1:4000/graphql`);
   if (urls.length === 1) return new DeviceClient({ ...options, url: first }, chunk);
-  let addresses: sitesChunk.Addresses | undefined;
-  const open = async (): Promise<sitesChunk.Addresses> => {
-    const { Addresses } = await loadSites();
-    addresses ??= new Addresses({ ...options, urls, connection: client.connection, signal });
+  let addresses: Addresses | undefined;
+  const open = async (): Promise<Addresses> => {
+    const code = await options.optional.sites.load();
+    addresses ??= new code.Addresses({ ...options, urls, connection: client.connection, signal });
     return addresses;
   };
   const fetch: Fetch = async (url, init) => (addresses ?? (await open())).list.fetch(url, init);
   // The sync waits for the list's code, so a page that has synced has that code for an offline start too.
-  const chunks = new ChunkLoader(async () => (await open()).extend((await loadSites()).secondChunk));
+  const chunks = new ChunkLoader(async () => (await open()).extend(await chunk.load())).begin();
   const client = new DeviceClient({ ...options, url: () => addresses?.list.url ?? first, fetch }, chunks);
   const signal = client.connection.lifetime;
   return client;

@@ -14,6 +14,7 @@ import { memoryStorage } from '../storage/memory-storage.ts';
 import type { Inspection } from './api/inspection.ts';
 import { type ClientRequest, failure, requestOf } from './api/requests.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, Result, WatchOptions } from './api/types.ts';
+import type { OptionalChunks } from './chunks/optional-chunks.ts';
 import { ClientFiles } from './files/client-files.ts';
 import { AppResolvers, type ResolverOptions } from './rows/app-resolvers.ts';
 import { conflictsIn } from './rows/conflicts.ts';
@@ -35,7 +36,11 @@ import { closed, mayHaveUnsent } from './users/session-errors.ts';
 
 type Options = Omit<ClientOptions, 'sync' | 'url' | keyof ResolverOptions> &
   ConnectionOptions &
-  ResolverOptions & { readonly sync?: readonly unknown[] | undefined; readonly passCode: PassCode };
+  ResolverOptions & {
+    readonly sync?: readonly unknown[] | undefined;
+    readonly passCode: PassCode;
+    readonly optional: OptionalChunks;
+  };
 
 /** Waits for the user's session, also while the storage hangs. @throws {RequestError} it will never open */
 async function deviceOf({ opening }: UserClient): Promise<Device> {
@@ -86,6 +91,7 @@ export class DeviceClient {
       storage: gate,
       monitor,
       chunk,
+      optional: given.optional,
       options,
       resolvers,
       absence: new Absence(gate, resolvers),
@@ -105,7 +111,7 @@ export class DeviceClient {
     gate.serve(connection);
     passGate.start({ connection, storage: gate, monitor, cookieUser: this.#cookieUser, signal: connection.lifetime });
     this.#cookieUser?.start(connection);
-    this.#adoptFormerWrites = formerWritesAdopter(connection, chunk);
+    this.#adoptFormerWrites = formerWritesAdopter(connection, given.optional);
     this.#adoptFormerWrites((given.sync ?? []).map((scope) => String(Object(scope).collection)));
     let wasConnected = false;
     connection.status.subscribe(() => {
@@ -200,7 +206,7 @@ export class DeviceClient {
   readonly inspect = async (): Promise<Inspection> => {
     const client = await this.#user.get('latest');
     const inspect = async ({ session }: Device) => {
-      const { diagnostics } = await this.#parts.chunk.load();
+      const diagnostics = await this.#parts.optional.diagnostics.load();
       return await diagnostics.inspect(session, [...client.queries.watched]);
     };
     return await this.#parts.monitor.requireAnswer(deviceOf(client).then(inspect));
@@ -306,7 +312,7 @@ export class DeviceClient {
   }
 
   #withFiles<Value>(client: UserClient, work: (files: UserFiles) => Promise<Value>): Promise<Value> {
-    const run = async ({ later }: Device) => await work((await later.get()).files.userFiles);
+    const run = async ({ later }: Device) => await work((await later.openFiles()).userFiles);
     return this.#parts.monitor.requireAnswer(client.device ? run(client.device) : deviceOf(client).then(run));
   }
 
@@ -319,7 +325,7 @@ export class DeviceClient {
     const manifest = device?.session.autoSync && device.session.store.copy.manifest?.manifest;
     if (manifest) this.#adoptFormerWrites(manifest.collections.map(({ name }) => name));
     this.conflicts.set(conflictsIn(device?.session.shown));
-    this.files.follow(device?.later.present?.files.userFiles);
+    this.files.follow(device?.later.files?.userFiles);
     this.#status.follow(device);
     // A listener of the status may have closed the client, or changed the user.
     if (this.#user.isClosing || client !== this.#user.client) return;

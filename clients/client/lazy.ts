@@ -1,16 +1,17 @@
-/** `tideline/client/lazy`: the same client, for a bundler to split into two chunks. docs/clients/client.md */
+/** `tideline/client/lazy`: the same client, for a bundler to split into chunks. docs/clients/client.md */
 
 import type { AnyCollections } from './api/collection-types.ts';
 import type { Client, ClientOptions } from './api/types.ts';
+import { downloadedChunks } from './chunks/downloaded.ts';
 import { clientOf } from './create-client.ts';
 import { ChunkLoader } from './session/chunk-loader.ts';
 
 export * from './exports.ts';
 
 // Not in `createClient`: by then the network may be gone, or a deploy may have removed the chunk.
-const chunk = new ChunkLoader(() => import('./session/second-chunk.ts'));
+const chunk = new ChunkLoader(() => import('./session/second-chunk.ts')).begin();
 
 /** @throws {RequestError} an option is wrong */
 export function createClient<Collections = AnyCollections>(options: ClientOptions<Collections>): Client<Collections> {
-  return clientOf(options, chunk, () => import('./sites-chunk.ts'));
+  return clientOf(options, chunk, downloadedChunks);
 }

@@ -6,25 +6,28 @@ import type { Connection } from '../../connection/connection.ts';
 import { Outbox } from '../../outbox/outbox.ts';
 import { Database, databaseNames } from '../../storage/database.ts';
 import { layout } from '../../tanstack-db/stored-copy.ts';
-import type { ChunkLoader } from './chunk-loader.ts';
+import type { OptionalChunks } from '../chunks/optional-chunks.ts';
 
 /**
  * The writes do not name their site. So a client takes only those to the collections of its `sync`, or with `autoSync`
  * to those of its manifest. Later writes wait meanwhile.
  */
-export function formerWritesAdopter(connection: Connection, chunk: ChunkLoader): (names: readonly string[]) => void {
+export function formerWritesAdopter(
+  connection: Connection,
+  chunks: OptionalChunks,
+): (names: readonly string[]) => void {
   const seen = new Set<string>();
   return (names) => {
     const added = names.filter((name) => !seen.has(name));
     for (const name of added) seen.add(name);
-    if (added.length > 0) void adoptFormerWrites(connection, added, chunk).finally(Outbox.of(connection).hold());
+    if (added.length > 0) void adoptFormerWrites(connection, added, chunks).finally(Outbox.of(connection).hold());
   };
 }
 
 async function adoptFormerWrites(
   connection: Connection,
   collections: readonly string[],
-  chunk: ChunkLoader,
+  chunks: OptionalChunks,
 ): Promise<void> {
   const outbox = Outbox.of(connection);
 
@@ -34,7 +37,7 @@ async function adoptFormerWrites(
     const database = new Database(name, layout);
     // This throws if the app has given such a name to a database with other stores.
     await database.transact('readonly', () => undefined);
-    const { adoptReleased } = await chunk.load();
+    const { adoptReleased } = await chunks.formerWrites.load();
     const { store, loaded } = outbox.open(name.slice(collection.length + 1));
     const common = { source: name, collection, counters: undefined, address: connection.lastAddress };
     await outbox.awaitStored(

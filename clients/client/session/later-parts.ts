@@ -42,6 +42,19 @@ export class LaterParts {
     return this.#withFiles.size > 0;
   }
 
+  /** Undefined until the files are open. */
+  get files(): SessionFiles | undefined {
+    return this.present?.files;
+  }
+
+  /** @throws {RequestError} */
+  async openFiles(): Promise<SessionFiles> {
+    return (await this.get()).files;
+  }
+
+  /** Call it when the manifest may have changed. */
+  followManifest(): void {}
+
   /** Opens the parts as soon as their code is here. It does not wait for the network. */
   async open(): Promise<void> {
     const opened = this.#try();

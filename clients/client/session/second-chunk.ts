@@ -14,6 +14,7 @@ import type { ClientRequest } from '../api/requests.ts';
 import { Derivation } from '../auto-sync/derivation.ts';
 import { isBound } from '../auto-sync/eviction.ts';
 import { awaitDeclared, evictedRow } from '../auto-sync/offline-calls.ts';
+import type { OptionalChunks } from '../chunks/optional-chunks.ts';
 import { SessionFiles } from '../files/session-files.ts';
 import { LostList } from '../lost/lost-list.ts';
 import { applyKeepingSuspects } from '../lost/suspects.ts';
@@ -32,19 +33,15 @@ import { reportUnsentOf } from '../users/ended-session.ts';
 import { HandBack } from '../users/hand-back.ts';
 import type { KeptValues } from '../values/kept-values.ts';
 import { ValueUpkeep } from '../values/value-upkeep.ts';
-import * as diagnostics from '../watches/diagnostics.ts';
 import { leaderSyncOf } from './leader-sync.ts';
 import type { Session } from './session.ts';
 import type { SitePort } from './site-port.ts';
 
 export { Sockets } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
-export { adoptReleased } from '../../tanstack-db/released-writes.ts';
-export { uploadFromMemory } from '../files/memory-uploads.ts';
-// React Native's bundler does not support `export * as`.
-export { diagnostics };
 
 export interface PartsOptions {
+  readonly optional: OptionalChunks;
   readonly storage: DeviceStorage;
   readonly absence: Absence;
   /** @see deviceNameOf */

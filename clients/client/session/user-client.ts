@@ -6,6 +6,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { nobody, type User } from '../../connection/users.ts';
 import type { FileSettings } from '../../files/user-files.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
+import type { OptionalChunks } from '../chunks/optional-chunks.ts';
 import { whileDialing } from '../link/early-socket.ts';
 import { OnlineLink } from '../link/online-link.ts';
 import { Mutations } from '../mutations/mutations.ts';
@@ -27,6 +28,7 @@ export interface ClientParts {
   readonly storage: DeviceStorage;
   readonly monitor: StorageMonitor;
   readonly chunk: ChunkLoader;
+  readonly optional: OptionalChunks;
   readonly options: CheckedOptions;
   readonly resolvers: AppResolvers;
   readonly absence: Absence;
@@ -84,7 +86,7 @@ export class UserClient {
     this.mutations = new Mutations({
       ...shared,
       serverRan,
-      uploadFromMemory: async (files) => await (await parts.chunk.load()).uploadFromMemory(link, files),
+      uploadFromMemory: async (files) => await (await parts.optional.files.load()).uploadFromMemory(link, files),
     });
     this.opening = options.after.then(() => whileDialing(link, this.#open()));
   }
@@ -108,7 +110,7 @@ export class UserClient {
     if (!isCleared) await device.values.saved();
     await device.session.close(isCleared);
     await device.later.present?.handBack?.settled();
-    await device.later.present?.files.userFiles.closed();
+    await device.later.files?.userFiles.closed();
   }
 
   /** For a storage that hangs. It loses no mutation that was reported as queued, because those are stored. */
@@ -139,7 +141,7 @@ export class UserClient {
   }
 
   #wire(name: string, formerUser: User | undefined): Device & { readonly warnings: Warnings } {
-    const { storage, monitor, chunk, options, resolvers, absence, fileSettings } = this.#parts;
+    const { storage, monitor, chunk, optional, options, resolvers, absence, fileSettings } = this.#parts;
     const session = new Session({
       ...options,
       link: this.#link,
@@ -152,21 +154,22 @@ export class UserClient {
       cleared: this.#options.cleared,
       rowsChanged: (changes) => {
         values.kept?.rowsChanged(changes);
-        later.present?.files.rowsChanged(changes);
+        later.files?.rowsChanged(changes);
       },
       stored: () => {
         warnings.checkScopes();
         values.wake();
+        later.followManifest();
         this.#options.changed();
       },
     });
-    const warnings = new Warnings(session, chunk);
+    const warnings = new Warnings(session, optional.diagnostics);
     const values: SessionValues = new SessionValues(session, storage, name, {
       mounted: this.queries.watched,
       unstorable: (request) => warnings.unstorable(request),
     });
     const partsOptions = { storage, device: name, fileSettings, absence, formerUser, keptValues: values.kept };
-    const later: LaterParts = new LaterParts(session, chunk, partsOptions);
+    const later: LaterParts = new LaterParts(session, chunk, { ...partsOptions, optional });
     return { session, values, later, warnings };
   }
 }

@@ -1,11 +1,12 @@
 /** The code for a list of addresses as a chunk of its own. size.test.ts has what the bundlers make of it. */
 import { beforeEach, expect, it } from 'vitest';
 import type { ClientOptions } from '../../../../clients/client/api/types.ts';
+import { bundledChunks } from '../../../../clients/client/chunks/bundled.ts';
+import * as sitesChunk from '../../../../clients/client/chunks/sites-chunk.ts';
 import { memoryStorage } from '../../../../clients/client/client.ts';
 import { clientOf } from '../../../../clients/client/create-client.ts';
 import { ChunkLoader } from '../../../../clients/client/session/chunk-loader.ts';
 import * as secondChunk from '../../../../clients/client/session/second-chunk.ts';
-import * as sitesChunk from '../../../../clients/client/sites-chunk.ts';
 import { Connection } from '../../../../clients/connection/connection.ts';
 import { openWorld, pass } from '../../../world/present.ts';
 import { openShop, ownOrders, urlOf } from './shop.ts';
@@ -15,7 +16,7 @@ beforeEach(openWorld);
 const item = '{ order(id: "own") { item } }';
 
 const lazyClient = (options: ClientOptions, loadSites: () => Promise<typeof sitesChunk>) =>
-  clientOf(options, new ChunkLoader(async () => secondChunk), loadSites);
+  clientOf(options, new ChunkLoader(async () => secondChunk).begin(), { ...bundledChunks, sites: loadSites });
 
 it('V182: a client with one address does not load the chunk', async () => {
   const { device, atSpoke = '' } = await (await openShop()).openTill('ann');

@@ -9,7 +9,7 @@ let gated: ClientBundle;
 
 beforeAll(async () => {
   const call = "import('./sites-chunk.ts')";
-  gated = await bundle('./clients/client/lazy.ts', ['client/lazy.ts', call, `download().then(() => ${call})`]);
+  gated = await bundle('./clients/client/lazy.ts', ['chunks/downloaded.ts', call, `download().then(() => ${call})`]);
 });
 beforeEach(openWorld);
 

@@ -1,0 +1,9 @@
+/** The optional chunks of `tideline/client/lazy`. A bundler makes a file of each. */
+import type { FetchChunks } from './optional-chunks.ts';
+
+export const downloadedChunks: FetchChunks = {
+  diagnostics: () => import('./diagnostics-chunk.ts'),
+  files: () => import('./files-chunk.ts'),
+  formerWrites: () => import('./former-writes-chunk.ts'),
+  sites: () => import('./sites-chunk.ts'),
+};

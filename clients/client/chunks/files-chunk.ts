@@ -1,0 +1,3 @@
+/** Loads if the site's API has files, if the storage has some, and for any use of `client.files`. */
+export { uploadFromMemory } from '../files/memory-uploads.ts';
+export { secondChunk } from './with-second.ts';

@@ -1,0 +1,36 @@
+/**
+ * The code of features that many apps do not use. A client loads such a chunk once its options, its site's manifest or
+ * its storage show that the feature is used (V200).
+ *
+ * Each of these chunks exports the second chunk too. Bundlers would otherwise split the common code by what each
+ * feature shares with it, and many small files compress badly.
+ */
+import { ChunkLoader } from '../session/chunk-loader.ts';
+import type * as diagnostics from './diagnostics-chunk.ts';
+import type * as files from './files-chunk.ts';
+import type * as formerWrites from './former-writes-chunk.ts';
+import type * as sites from './sites-chunk.ts';
+
+export interface OptionalCode {
+  readonly diagnostics: typeof diagnostics;
+  readonly files: typeof files;
+  readonly formerWrites: typeof formerWrites;
+  readonly sites: typeof sites;
+}
+
+export type ChunkName = keyof OptionalCode;
+
+export type FetchChunks = { readonly [Name in ChunkName]: () => Promise<OptionalCode[Name]> };
+
+export type OptionalChunks = { readonly [Name in ChunkName]: ChunkLoader<OptionalCode[Name]> };
+
+export function optionalChunksOf(fetches: FetchChunks): OptionalChunks {
+  const loader = <Name extends ChunkName>(name: Name, purpose: string) =>
+    new ChunkLoader<OptionalCode[Name]>(fetches[name], purpose);
+  return {
+    diagnostics: loader('diagnostics', 'inspect'),
+    files: loader('files', 'files'),
+    formerWrites: loader('formerWrites', 'the unsent writes of an adapter'),
+    sites: loader('sites', 'lists of addresses and offline passes'),
+  };
+}
