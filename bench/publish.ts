@@ -19,9 +19,14 @@ const isChanged = git('status', '--porcelain', '--', ':/', ':!/docs', ':!/bench/
  * @param lines Markdown, whose headings begin at `##`
  */
 export function publish(title: string, lines: readonly string[]): void {
+  if (options.some((option) => option.startsWith('--only'))) printResults(title, lines);
+  else publishSection(title, lines);
+}
+
+/** Prints the results, and replaces the section with this title. This is for a part that fills a section by itself. */
+export function publishSection(title: string, lines: readonly string[]): void {
   const section = sectionOf(title, lines);
   console.log(section);
-  if (options.some((option) => option.startsWith('--only'))) return;
 
   const sections = readSections();
   const index = sections.findIndex((text) => text.startsWith(`## ${title}\n`));

@@ -4,7 +4,11 @@ import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Site } from './site.ts';
 import type { Team } from './teams.ts';
 
-export const writesPerSecond = 200;
+/** Where the writes go, and how many there are. */
+export interface Traffic {
+  readonly teams: readonly Team[];
+  readonly writesPerSecond: number;
+}
 
 export interface Load {
   readonly seconds: number;
@@ -14,6 +18,7 @@ export interface Load {
   /** The 99th percentiles from the time at which a write was due, in milliseconds. */
   readonly untilAnswer: number;
   readonly untilEvent: number;
+  readonly longestUntilAnswer: number;
 }
 
 interface Written {
@@ -29,7 +34,8 @@ const p99 = (values: number[]) => values.sort((a, b) => a - b)[Math.floor(values
 const mix = ['title', 'comment', 'title', 'comment', 'title', 'comment', 'issue'] as const;
 
 /** Writes on a schedule, whatever the server answers, until some other work is done. */
-export async function underLoad(site: Site, teams: readonly Team[], work: () => Promise<unknown>): Promise<Load> {
+export async function underLoad(site: Site, traffic: Traffic, work: () => Promise<unknown>): Promise<Load> {
+  const { teams, writesPerSecond } = traffic;
   const arrivals: (readonly [team: Team, message: string, time: number])[] = [];
   for (const member of site.online)
     member.heard = (message) => arrivals.push([member.team, message, performance.now()]);
@@ -60,5 +66,6 @@ export async function underLoad(site: Site, teams: readonly Team[], work: () => 
     ...{ seconds: milliseconds / 1_000, cores: time / milliseconds },
     ...{ writes: answers.length, failedWrites: answers.length - waits.length },
     ...{ untilAnswer: p99(waits), untilEvent: p99(delays) },
+    longestUntilAnswer: waits.reduce((longest, wait) => Math.max(longest, wait), 0),
   };
 }

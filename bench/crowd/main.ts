@@ -1,10 +1,12 @@
 /**
  * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
- * Options: `--teams N` (of 20 members), `--with COMMIT` (then measures its boards and devices, and only prints),
- * and `--only PART,PART` (prints, and leaves results.md alone) with the parts `writes`, `zero`, `joins`, `devices`
- * and `return`.
+ * Options: `--teams N` (of 20 members), `--with COMMIT` (measures that too), and `--only PART,PART` with the parts
+ * `writes`, `zero`, `joins`, `devices` and `return`. The return has a section of its own in results.md. The other parts
+ * share one, so they are only printed after `--only` or `--with`.
  * `--only-members KIND,KIND` chooses among `boards`, `copies`, `devices` and `autoSync`, and `--only-online N,N`
- * measures writes just with so many of the large team. `--limit S` is the longest return under writes.
+ * measures writes just with so many of the large team; both leave results.md alone.
+ * For the return, `--rate N` is the number of writes a second, `--limit S` the longest time under them, and
+ * `--data FOLDER` keeps the imported documents for later runs.
  */
 
 import { join } from 'node:path';
@@ -12,12 +14,13 @@ import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { Baseline, build, root } from '../checkout.ts';
 import { Compiled } from '../children.ts';
-import { printResults, publish } from '../publish.ts';
+import { printResults, publish, publishSection } from '../publish.ts';
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
-import { writesPerSecond } from './load.ts';
 import { workloads as allWorkloads } from './member.ts';
-import { type Case, measureDevices, measureJoins, measureReturn, measureWrites, type Plan, type Row } from './parts.ts';
+import { type Case, measureDevices, measureJoins, measureWrites, type Plan, type Row } from './parts.ts';
+import { measureReturns, type ReturnPlan } from './returns.ts';
+import { returnsReport } from './returns-report.ts';
 import { Site, type Version } from './site.ts';
 import { kinds, rowsOf, type Team } from './teams.ts';
 import { rounds } from './writes.ts';
@@ -28,6 +31,8 @@ const { values: options } = parseArgs({
     teams: { type: 'string', default: '500' },
     with: { type: 'string' },
     limit: { type: 'string', default: '300' },
+    rate: { type: 'string', default: '200' },
+    data: { type: 'string' },
     only: { type: 'string' },
     'only-members': { type: 'string' },
     'only-online': { type: 'string' },
@@ -37,8 +42,9 @@ const allParts = ['writes', 'zero', 'joins', 'devices', 'return'];
 const chosenParts = z.array(z.enum(allParts)).parse(options.only?.split(',') ?? allParts);
 const isChosen = (part: string) => chosenParts.includes(part);
 
-const limitSeconds = Number(options.limit);
-const workloads = z.array(z.enum(allWorkloads)).parse(options['only-members']?.split(',') ?? allWorkloads);
+const positive = z.coerce.number().positive();
+const chosenWorkloads = z.array(z.enum(allWorkloads)).optional().parse(options['only-members']?.split(','));
+const workloads = chosenWorkloads ?? allWorkloads;
 const teams = Array.from(
   { length: Number(options.teams) },
   (_, n): Team => ({ name: `team${n}`, members: 20, issues: 300 }),
@@ -71,7 +77,7 @@ async function measure(version: Version, plan: Plan): Promise<void> {
   await using site = await Site.start(plan.compiled, version);
   const written = isChosen('writes') ? new Set(plan.cases.map(([, team]) => team)) : [];
   await site.server.load(rowsOf([...written, ...teams]));
-  const parts = { writes: measureWrites, joins: measureJoins, devices: measureDevices, return: measureReturn };
+  const parts = { writes: measureWrites, joins: measureJoins, devices: measureDevices };
   for (const [name, part] of Object.entries(parts)) {
     if (!isChosen(name)) continue;
     for await (const [heading, [label, ...cells]] of part(site, plan)) {
@@ -93,9 +99,6 @@ Joins, loads and writes are the server's processor time. That of a write is the 
 The factor compares it with a write that nobody watches plus the time in which a bare \`ws\` server sends the same bytes. Heap is measured after a collection,
 and includes buffers. The clients share the machine with the server.
 
-After a restart, all members return at once and in a mixed order, while ${writesPerSecond} writes a second go to all teams. A return that takes longer than
-${limitSeconds} s is finished without writes. The figures at rest are of 20 s with the same writes.
-
 Zero has one sync worker, the same rules for rows, and indexes for them; it is not tuned otherwise. Its times include PostgreSQL and the query server.
 It gets its writes by SQL without checks, syncs the comments because it has no counts, and stores each client's view.
 \`npm ci --prefix bench/crowd/zero\` installs it.`;
@@ -103,18 +106,38 @@ It gets its writes by SQL without checks, syncs the comments because it has no c
 build(root);
 using baseline = new Baseline(options.with ?? root);
 using compiled = new Compiled();
-const plan: Plan = { compiled, teams, workloads, cases, limitSeconds };
-await measure({ suffix: '', checkout: root, folder: join(baseline.folder, 'site') }, plan);
-if (options.with !== undefined) {
-  const other = {
-    suffix: `, at ${baseline.commit}`,
-    checkout: baseline.checkout,
-    folder: join(baseline.folder, 'other'),
-  };
-  const compared = workloads.filter((workload) => workload === 'boards' || workload === 'devices');
-  await measure(other, { ...plan, workloads: compared, cases: cases.slice(0, 1) });
+const own: Version = { suffix: '', checkout: root, folder: join(baseline.folder, 'site') };
+const other: Version | undefined =
+  options.with === undefined
+    ? undefined
+    : { suffix: `, at ${baseline.commit}`, checkout: baseline.checkout, folder: join(baseline.folder, 'other') };
+
+async function reportCosts(): Promise<void> {
+  const plan: Plan = { compiled, teams, workloads, cases };
+  await measure(own, plan);
+  if (other !== undefined) {
+    const compared = workloads.filter((workload) => workload === 'boards' || workload === 'devices');
+    await measure(other, { ...plan, workloads: compared, cases: cases.slice(0, 1) });
+  }
+  const blocks = Array.from(tables.values(), (rows) => markdownTable(rows));
+  if (isChosen('zero')) blocks.push(await measureZero());
+  const report = other === undefined ? publish : printResults;
+  report('Many members online', [blocks.join('\n\n'), '', '## Method', '', method]);
 }
-const blocks = Array.from(tables.values(), (rows) => markdownTable(rows));
-if (isChosen('zero')) blocks.push(await measureZero());
-const report = options.with === undefined ? publish : printResults;
-report('Many members online', [blocks.join('\n\n'), '', '## Method', '', method]);
+
+async function reportReturns(): Promise<void> {
+  const plan: ReturnPlan = {
+    compiled,
+    teams,
+    workloads: chosenWorkloads?.filter((workload) => workload !== 'copies') ?? ['boards', 'autoSync'],
+    writesPerSecond: positive.parse(options.rate),
+    limitSeconds: positive.parse(options.limit),
+    dataFolder: options.data ?? baseline.folder,
+  };
+  const returns = await measureReturns(plan, other === undefined ? [own] : [own, other]);
+  const report = chosenWorkloads === undefined ? publishSection : printResults;
+  report('A return after a restart', returnsReport(plan, returns));
+}
+
+if (chosenParts.some((part) => part !== 'return')) await reportCosts();
+if (isChosen('return')) await reportReturns();

@@ -1,11 +1,7 @@
 /** The parts of the benchmark. Each yields rows, with the headings of their tables. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { idle } from '../app/server.ts';
 import type { Compiled } from '../children.ts';
 import { formatNumber } from '../results.ts';
-import type { DeviceKind } from './device-scopes.ts';
 import { costsOfDevices } from './first-loads.ts';
-import { underLoad, writesPerSecond } from './load.ts';
 import type { Member, Workload } from './member.ts';
 import type { Site } from './site.ts';
 import { kinds, type Team } from './teams.ts';
@@ -20,12 +16,11 @@ export interface Plan {
   readonly teams: readonly Team[];
   readonly workloads: readonly Workload[];
   readonly cases: readonly Case[];
-  readonly limitSeconds: number;
 }
 
 const rowOf = (label: string, figures: readonly number[]): Row => [label, ...figures.map((one) => formatNumber(one))];
 
-async function membersOfAll(site: Site, teams: readonly Team[]): Promise<Member[]> {
+export async function membersOfAll(site: Site, teams: readonly Team[]): Promise<Member[]> {
   const members = [];
   for (const team of teams) members.push(...(await site.membersOf(team)));
   return members;
@@ -81,70 +76,4 @@ export async function* measureDevices(site: Site, { teams, workloads }: Plan): R
     const { firstOfTeam, colleague, unchangedReturn } = await costsOfDevices(site, teams.slice(0, 30), kind);
     yield [heading, rowOf(kind, [firstOfTeam, colleague, unchangedReturn])];
   }
-}
-
-/** The return of all after a restart, and then their rest. */
-export async function* measureReturn(site: Site, { teams, workloads, limitSeconds }: Plan): Rows {
-  for (const workload of workloads.filter((one) => one !== 'copies')) {
-    const members = await membersOfAll(site, teams);
-    const count = members.length.toLocaleString('en-US');
-    if (workload !== 'boards') await loadDevices(site, members, workload);
-    await site.restart();
-    const heading = [
-      `${count} return after a restart`,
-      'all live (s)',
-      'retries',
-      'p99 of a write (ms)',
-      'failed writes',
-    ];
-    yield [heading, [workload, ...(await returnOf(site, teams, members, workload, limitSeconds))]];
-
-    await underLoad(site, teams, () => sleep(5_000));
-    const { cores, untilEvent, failedWrites } = await underLoad(site, teams, () => sleep(20_000));
-    const figures = [(await site.server.heapBytes()) / 1e6, cores, untilEvent];
-    const title = `${count} at rest, ${writesPerSecond} writes a second`;
-    await idle(site.server);
-    await site.leave(workload);
-    yield [
-      [title, 'heap (MB)', 'cores', 'p99 from write to event (ms)', 'failed writes'],
-      [...rowOf(workload, figures), `${failedWrites}`],
-    ];
-  }
-}
-
-/** The devices leave in batches, as 0697735b has no memory for more than 4,600 that stay after their first load. */
-async function loadDevices(site: Site, members: readonly Member[], kind: DeviceKind): Promise<void> {
-  const batch = 2_000;
-  site.dropDevices(members, kind);
-  for (let start = 0; start < members.length; start += batch) {
-    await site.join(members.slice(start, start + batch), kind);
-    await site.leave(kind);
-  }
-}
-
-async function returnOf(
-  site: Site,
-  teams: readonly Team[],
-  members: readonly Member[],
-  workload: Workload,
-  limitSeconds: number,
-): Promise<Row> {
-  const places = members.map((member, n) => ({ member, at: (n * 7_919) % members.length }));
-  const mixed = places.sort((a, b) => a.at - b.at).map(({ member }) => member);
-  for (const member of members) member.retries = 0;
-  const joined = site.join(mixed, workload, members.length);
-  const limit = sleep(1_000 * limitSeconds, undefined, { ref: false });
-  let live = 0;
-  const load = await underLoad(site, teams, async () => {
-    await Promise.race([joined, limit]);
-    live = site.online.length;
-  });
-  await joined;
-  const seconds = formatNumber(load.seconds);
-  return [
-    live === members.length ? seconds : `only ${live.toLocaleString('en-US')} after ${seconds}`,
-    `${members.reduce((sum, member) => sum + member.retries, 0)}`,
-    formatNumber(load.untilAnswer),
-    `${load.failedWrites} of ${load.writes}`,
-  ];
 }
