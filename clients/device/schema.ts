@@ -27,6 +27,7 @@ import {
   serverOnlyType,
 } from '../../resolvers/manifest.ts';
 import { scalars } from '../../resolvers/scalars.ts';
+import { isScalar } from './page-scalars.ts';
 import { needsServer } from './results.ts';
 
 export const mapMembers = <Member, Other>(
@@ -44,11 +45,6 @@ const serverOnly = new GraphQLScalarType({
 
 /** The option `resolvers`, by the name of a type: the resolvers of its fields, or the functions of a scalar. */
 export type PageResolvers = Readonly<Record<string, object | undefined>>;
-
-export const isScalar = (
-  given: unknown,
-): given is Pick<GraphQLScalarType, 'serialize' | 'parseValue' | 'parseLiteral'> =>
-  typeof given === 'object' && given !== null && 'serialize' in given;
 
 function customScalar(name: string, given: unknown): GraphQLScalarType {
   if (!isScalar(given)) return new GraphQLScalarType({ name, extensions: { isForeign: true } });

@@ -4,7 +4,8 @@
  */
 import { print } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import { failure, requestOf, resultFrom } from '../client/api/requests.ts';
+import { requestOf } from '../client/api/requests.ts';
+import { failure, resultFrom } from '../client/api/results.ts';
 import type { OperationClient, Result } from '../client/api/types.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { isContainer, type Path, withValueAt } from './data.ts';

@@ -1,6 +1,6 @@
 /** W80. What `useTideline` gives at the server: a client that opens nothing, and that hooks can render. */
 
-import { failure } from '../client/api/requests.ts';
+import { failure } from '../client/api/results.ts';
 import type { Client } from '../client/api/types.ts';
 import { ClientFiles } from '../client/files/client-files.ts';
 import { BaseConnection } from '../connection/base-connection.ts';

@@ -18,6 +18,7 @@ import { isSomebody, type User } from '../connection/users.ts';
 import { encryptions } from '../storage/encryption-port.ts';
 import type { Claim } from './delivery.ts';
 import { mayInherit } from './last-user.ts';
+import { outboxPortOf } from './outbox-port.ts';
 import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 import { forgetNotes, isNote, notedWrites } from './released-notes.ts';
 import { Sender, type SenderHost } from './sender.ts';
@@ -43,7 +44,6 @@ export class Outbox implements SenderHost {
   readonly #ownStores = new Set([this.#stores.memory]);
   readonly #storeByKey = new Map<string, WriteStore>();
   readonly #senders = new Map<User | null, Sender>();
-  readonly #holds = new Set<{ readonly time: number }>();
   /** The endpoints that the connection has used. An app may talk to several sites. */
   readonly #addresses = new Set<string | undefined>();
   /** The names under which this page has sent writes. */
@@ -66,6 +66,7 @@ export class Outbox implements SenderHost {
 
   private constructor(connection: Connection) {
     this.connection = connection;
+    outboxPortOf(connection).outbox = this;
     this.clock = new SiteClock(connection);
     this.#status = new WriteStatus(statusOf(connection).part(), (key) => this.dismiss(key));
     this.#watch(this.#stores.open(undefined));
@@ -136,11 +137,9 @@ export class Outbox implements SenderHost {
     return { state: 'queued', address: this.connection.lastAddress, lease };
   }
 
-  /** Holds back the writes from this time on, until the result is called. By default, it holds back all. */
-  hold(time = Number.NEGATIVE_INFINITY): () => void {
-    const hold = { time };
-    this.#holds.add(hold);
-    return () => void (this.#holds.delete(hold) && this.wake());
+  /** @see OutboxPort.hold */
+  hold(time?: number): () => void {
+    return outboxPortOf(this.connection).hold(time);
   }
 
   /** Sends the writes of a user from now on, whenever that user is signed in. */
@@ -178,8 +177,7 @@ export class Outbox implements SenderHost {
     if (write.isCancelling) return true;
     // A connection that was disposed of waits for nobody.
     if (!this.#isRunning && this.sources.size === 0 && !this.canSend(write)) return true;
-    for (const { time } of this.#holds) if (time <= write.made.last) return true;
-    return false;
+    return outboxPortOf(this.connection).holds(write.made.last);
   }
 
   canSend({ key, source, address, needsSource }: OutboxWrite): boolean {

@@ -14,6 +14,7 @@ import { Retry } from '../connection/retry.ts';
 import { WritableStore } from '../connection/store.ts';
 import { type DeviceStorage, type Entries, type StorageError, storageErrorOf } from '../storage/storage.ts';
 import type { OutboxWrite } from './outbox-write.ts';
+import { writeIn, writePrefix } from './stored-writes.ts';
 import { setWithdrawn, withdrawnAmong } from './withdrawn-writes.ts';
 
 /** By key; undefined for a write that is gone. */
@@ -44,7 +45,6 @@ interface Companion {
   change(found: Entries): Entries;
 }
 
-const writePrefix = 'outbox write ';
 /** A receipt shows that a write was stored, even after it is gone: see `adopt`. */
 const receiptPrefix = 'outbox receipt ';
 const [clientKey, answerKey] = ['outbox client', 'outbox answer'];
@@ -54,17 +54,8 @@ const clockKey = 'outbox clock';
 export const keptMilliseconds = 30 * 24 * 3_600_000;
 const retryMilliseconds = 2_000;
 
-/** Only this class writes these entries. */
-const writeIn = (found: Entries, key: string) => found.get(writePrefix + key) as OutboxWrite | undefined;
-
 const entriesOf = (changes: WriteChanges): Map<string, unknown> =>
   new Map(Array.from(changes, ([key, write]) => [writePrefix + key, write]));
-
-/** Reads the writes of a store without sending them. @throws {StorageError} */
-export async function storedWritesOf(storage: DeviceStorage): Promise<readonly OutboxWrite[]> {
-  const found = await storage.read(writePrefix);
-  return [...found.keys()].flatMap((name) => writeIn(found, name.slice(writePrefix.length)) ?? []);
-}
 
 export class WriteStore {
   readonly error = new WritableStore<StorageError | undefined>(undefined);

@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream';
 import type { AttachmentAccess } from '../../access/attachments.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { Principal } from '../../access/principal.ts';
+import { attachmentsPath } from '../../common/attachment-names.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { sha256Hex } from '../../common/sha256.ts';
@@ -22,19 +23,13 @@ import { type ByteRange, isSha256 } from '../blobs/blobs.ts';
 import type { ImageBox } from './image-box.ts';
 import { isContentType, isFilename } from './names.ts';
 
-/** The HTTP path for uploads; the URL of each attachment is below it. */
-export const attachmentsPath = '/attachments';
+export { attachmentsPath, fileUrlMark, isAttachmentId } from '../../common/attachment-names.ts';
 
 /** V62. Repeats a download's `Range`, which a proxy with a cache drops. */
 export const rangeHeader = 'attachment-range';
 
 /** The HTTP path for uploads that can be resumed; the URL of each upload is below it. */
 export const resumablePath = `${attachmentsPath}/uploads`;
-
-/** Ends a server's URL that comes from the tool `fileUrl`, so that the device client can keep it working. */
-export const fileUrlMark = '#file';
-
-const idPattern = /^attachment_[0-9a-f]{64}$/;
 
 /** An attachment's record in the system collection. The id is a hash of content, filename, type and metadata. */
 export interface AttachmentRecord {
@@ -69,11 +64,6 @@ export interface FetchEvent {
   readonly downloaded: number;
   readonly total: number;
   readonly attachment: Attachment;
-}
-
-/** Whether a text has the form of an attachment id; the attachment need not exist. */
-export function isAttachmentId(id: string): boolean {
-  return idPattern.test(id);
 }
 
 /** The attachment ids anywhere in a text, each once. */

@@ -1,11 +1,12 @@
 /** The app's documents and variables, in the forms that the engine and the server take. */
-import { type DocumentNode, GraphQLError, getOperationAST, type OperationTypeNode, parse, print } from 'graphql';
+import { type DocumentNode, getOperationAST, type OperationTypeNode, parse, print } from 'graphql';
 import { memoized } from '../../../common/memoized.ts';
 import { jsonFieldsOf } from '../../connection/json.ts';
 import { checkedHeaders } from '../../connection/own-headers.ts';
-import { badInput, finalErrors, RequestError } from '../../connection/request-error.ts';
+import { badInput } from '../../connection/request-error.ts';
 import type { LocalRequest, Variables } from '../../device/engine-types.ts';
-import type { Result, WaitFor, WatchOptions } from './types.ts';
+import { checkedFlag } from './checks.ts';
+import type { Result, WatchOptions } from './types.ts';
 
 export interface RequestBody {
   readonly query: string;
@@ -109,31 +110,4 @@ export function identifying(request: ClientRequest): ClientRequest {
   const { kind, body } = request;
   if (kind !== 'query') return request;
   return { ...request, body: { ...body, extensions: { ...body.extensions, identify: true } } };
-}
-
-/** @throws {RequestError} */
-export function checkedFlag(name: string, given: unknown): boolean | undefined {
-  if (given == null || typeof given === 'boolean') return given ?? undefined;
-  throw badInput(`${name}: pass true or false`);
-}
-
-/** @throws {RequestError} */
-export function checkedWaitFor(given: unknown): WaitFor | undefined {
-  if (given == null || given === 'device' || given === 'server') return given ?? undefined;
-  throw badInput("waitFor: pass 'device' or 'server'");
-}
-
-export const resultFrom = (source: Result['extensions']['source'], result: unknown): Result => ({
-  ...Object(result),
-  extensions: { ...Object(result).extensions, source },
-});
-
-export const tokenIn = ({ extensions }: { readonly extensions?: unknown }): string | undefined =>
-  Object(extensions).causality?.token;
-
-/** The result of an operation that the device itself has ended. */
-export function failure(error: unknown): Result {
-  if (error instanceof RequestError) return resultFrom('device', { errors: error.errors });
-  const code = error instanceof GraphQLError ? 'GRAPHQL_PARSE_FAILED' : 'INTERNAL_SERVER_ERROR';
-  return resultFrom('device', { errors: finalErrors(code, String(Object(error).message ?? error)) });
 }

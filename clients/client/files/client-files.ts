@@ -1,6 +1,7 @@
 /** `client.files`: it passes each call to the files of the user who is signed in. */
+
+import { isAttachmentId } from '../../../common/attachment-names.ts';
 import { ignore } from '../../../common/ignore.ts';
-import { isAttachmentId } from '../../../uploads/records/attachments.ts';
 import { badInput } from '../../connection/request-error.ts';
 import { throwIfAborted, unlessAborted } from '../../connection/signals.ts';
 import { guarded, type Store, storeOf, WritableStore } from '../../connection/store.ts';

@@ -5,7 +5,7 @@
 import type { Connection } from '../../connection/connection.ts';
 import type { Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
-import { Outbox } from '../../outbox/outbox.ts';
+import { outboxPortOf } from '../../outbox/outbox-port.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { StorageState } from '../storage/transitions.ts';
 import { Waiters } from './waiters.ts';
@@ -48,7 +48,7 @@ export class OnlineLink {
 
   /** The causality token of the last committed write. Any replica that gets it answers with that write included. */
   get token(): string | undefined {
-    return Outbox.of(this.connection).token;
+    return outboxPortOf(this.connection).outbox?.token;
   }
 
   /**

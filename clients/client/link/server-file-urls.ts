@@ -1,5 +1,5 @@
 /** The URLs in a server's results that come from the tool `fileUrl`. */
-import { attachmentsPath, fileUrlMark } from '../../../uploads/records/attachments.ts';
+import { attachmentsPath, fileUrlMark } from '../../../common/attachment-names.ts';
 import { addressOf } from '../../connection/address.ts';
 import type { Connection } from '../../connection/connection.ts';
 

@@ -5,7 +5,7 @@ import { probes } from '../../connection/documents.ts';
 import { RequestError, raise } from '../../connection/request-error.ts';
 import { sleep } from '../../connection/retry-after.ts';
 import { anySignal, timeoutSignal } from '../../connection/signals.ts';
-import { resultFrom } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from './online-link.ts';
 import { overdueCode } from './overdue.ts';

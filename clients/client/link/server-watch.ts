@@ -7,7 +7,8 @@ import { type Patch, patchBetween, patched } from '../../../common/json-patch.ts
 import { deviceFileLimits } from '../../../common/limits/devices.ts';
 import { loadErrorOf, type RequestError } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
-import { type ClientRequest, resultFrom, tokenIn } from '../api/requests.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import { resultFrom, tokenIn } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from './online-link.ts';
 import { resolveFileUrls } from './server-file-urls.ts';

@@ -18,7 +18,8 @@ import type { LostRows } from '../api/types.ts';
 import type { OperationFiles } from '../files/operation-files.ts';
 import type { DeviceStore } from '../rows/device-store.ts';
 import type { FormerRow, Page } from '../rows/lost-pages.ts';
-import { type LostStore, noLostRows } from '../rows/lost-store.ts';
+import type { LostStore } from '../rows/lost-store.ts';
+import { noLostRows } from './no-lost-rows.ts';
 import { judgedPages, sampleOf } from './verdicts.ts';
 
 /** A firewall, a proxy or the server may refuse a request for what its rows contain. */

@@ -12,7 +12,7 @@ import { lackIn, RequestError, raise } from '../../connection/request-error.ts';
 import type { Footprint } from '../../device/engine-types.ts';
 import { deferralOf } from '../../outbox/transitions.ts';
 import { inOrder } from '../../outbox/write-queue.ts';
-import { tokenIn } from '../api/requests.ts';
+import { tokenIn } from '../api/results.ts';
 import { isAwaited, siteOf, unsentIn, writesIn } from '../queue/awaited.ts';
 import type { OperationQueue, OperationWrite } from '../queue/operation-queue.ts';
 

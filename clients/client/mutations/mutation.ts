@@ -11,7 +11,7 @@ import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import { storageErrorOf } from '../../storage/storage.ts';
-import { failure, resultFrom, tokenIn } from '../api/requests.ts';
+import { failure, resultFrom, tokenIn } from '../api/results.ts';
 import type { LogEntry, Result } from '../api/types.ts';
 import { askServer, isOnline, whileOnline } from '../link/server-operations.ts';
 import { Machine } from '../machines/machine.ts';

@@ -18,7 +18,7 @@
  */
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';
 import { cancellationErrors, isKeyTaken } from '../../outbox/transitions.ts';
-import { resultFrom } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import { type Step, step } from '../machines/machine.ts';
 import { isBypassed, type StorageState } from '../storage/transitions.ts';

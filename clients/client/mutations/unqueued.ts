@@ -12,7 +12,7 @@ import { Outbox } from '../../outbox/outbox.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import { isKeyTaken } from '../../outbox/transitions.ts';
 import { StorageError } from '../../storage/storage.ts';
-import { resultFrom, tokenIn } from '../api/requests.ts';
+import { resultFrom, tokenIn } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
 import { askServer, isOnline, whileOnline } from '../link/server-operations.ts';

@@ -1,35 +1,10 @@
 /** The options `resolvers` and `optimistic`: the app's own code, which each engine of a client runs. */
 
 import type { Manifest } from '../../../resolvers/manifest.ts';
-import { badInput } from '../../connection/request-error.ts';
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
 import type { EngineExtension } from '../../device/extension.ts';
-import { isScalar, type PageResolvers } from '../../device/schema.ts';
-
-export interface ResolverOptions {
-  readonly resolvers?: PageResolvers | undefined;
-  readonly optimistic?: OptimisticFunctions | undefined;
-}
-
-function entriesOf(value: unknown, name: string): [string, unknown][] {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return Object.entries(value);
-  throw badInput(`${name}: pass an object, as in { Query: { me: (parent, args, tools) => … } }`);
-}
-
-/** A resolver map may give an enum the values that stand for its names. The server tells them to the device. */
-const isEnum = (type: string, entries: readonly [string, unknown][]): boolean =>
-  !['Query', 'Mutation'].includes(type) && entries.every(([, value]) => ['string', 'number'].includes(typeof value));
-
-type ResolvedField = readonly [type: string, field: string];
-
-/** @throws {RequestError} if a field's resolver is no function */
-function fieldsOf(type: string, given: unknown): readonly ResolvedField[] {
-  const entries = entriesOf(given, `resolvers.${type}`);
-  if (isScalar(given) || type === 'Subscription' || isEnum(type, entries)) return [];
-  for (const [field, resolver] of entries)
-    if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
-  return entries.filter(([field]) => !field.startsWith('__')).map(([field]) => [type, field]);
-}
+import type { PageResolvers } from '../../device/schema.ts';
+import { type ResolvedField, type ResolverOptions, resolvedFieldsOf } from './resolver-options.ts';
 
 export class AppResolvers {
   /** The names of the custom mutations that the device queues. */
@@ -49,7 +24,7 @@ export class AppResolvers {
     extension: () => EngineExtension | undefined,
   ) {
     this.#extension = extension;
-    this.#fields = entriesOf(resolvers ?? {}, 'resolvers').flatMap(([type, fields = {}]) => fieldsOf(type, fields));
+    this.#fields = resolvedFieldsOf(resolvers);
     this.#resolvers = resolvers ?? (autoSync ? {} : undefined);
     this.#optimistic = optimistic ?? {};
     this.mutations = Object.keys({ ...optimistic, ...resolvers?.Mutation });

@@ -8,8 +8,6 @@ import type { Page } from './lost-pages.ts';
 
 const prefix = 'lost ';
 
-export const noLostRows: readonly never[] = [];
-
 export class LostStore {
   /** By their keys in the storage. */
   readonly pages = new WritableStore<ReadonlyMap<string, Page>>(new Map());

@@ -17,7 +17,7 @@ import { keyOf } from '../../device/footprint.ts';
 import { entryOf } from '../../device/keyed.ts';
 import type { ServerAnswer } from '../../device/values/server-answer.ts';
 import { type Basis, nothingSeen, type ShownGroup } from '../../outbox/outbox-write.ts';
-import { tokenIn } from '../api/requests.ts';
+import { tokenIn } from '../api/results.ts';
 import type { KeyedScope } from '../rows/scopes.ts';
 import type { ShownState } from '../rows/shown-state.ts';
 import { namedRows } from './named-rows.ts';

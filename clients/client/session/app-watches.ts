@@ -1,5 +1,5 @@
 /** The app's watches. They outlast a change of the user, and then run again for the next one. */
-import { resultFrom } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import { cleared } from '../users/session-errors.ts';
 import type { Queries } from '../watches/queries.ts';
 

@@ -5,7 +5,7 @@ import type { RequestError } from '../../connection/request-error.ts';
 import { type RefusedWrite, type Status, statusOf } from '../../connection/status.ts';
 import { type Store, WritableStore } from '../../connection/store.ts';
 import type { ClientStatus, RefusedOperation } from '../api/types.ts';
-import { noLostRows } from '../rows/lost-store.ts';
+import { noLostRows } from '../lost/no-lost-rows.ts';
 import { errorOf, type StorageState } from '../storage/transitions.ts';
 import type { Device } from './user-client.ts';
 

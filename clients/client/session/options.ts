@@ -2,7 +2,7 @@
 import { deviceFileLimits, syncLimits } from '../../../common/limits/devices.ts';
 import { badInput } from '../../connection/request-error.ts';
 import type { NativeSha256 } from '../../files/file-types.ts';
-import { checkedFlag, checkedWaitFor } from '../api/requests.ts';
+import { checkedFlag, checkedWaitFor } from '../api/checks.ts';
 import type { Log, WaitFor } from '../api/types.ts';
 import { type Budget, checkedBudget } from '../auto-sync/options.ts';
 import { checkedName, type ScopeName, tooManyScopes } from '../rows/scopes.ts';

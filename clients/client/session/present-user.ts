@@ -5,7 +5,7 @@ import { Lock } from '../../connection/lock.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import { WritableStore } from '../../connection/store.ts';
 import { nobody, type User } from '../../connection/users.ts';
-import { Outbox } from '../../outbox/outbox.ts';
+import { outboxPortOf } from '../../outbox/outbox-port.ts';
 import { isLocked } from '../../storage/encryption-port.ts';
 import type { StorageGate } from '../storage/storage-gate.ts';
 import { errorOf } from '../storage/transitions.ts';
@@ -57,7 +57,7 @@ export class PresentUser {
     connection.onUser((user) => this.#switchTo(user));
     // The stored mutations are older than any write of presence, Yjs or an adapter, so those wait for them (W6).
     const first = this.#gate.insist(() => this.get());
-    void first.catch(ignore).finally(Outbox.of(connection).hold());
+    void first.catch(ignore).finally(outboxPortOf(connection).hold());
     // Offline, only the storage may know the user. So the client asks again when a hang ends.
     let wasHanging = false;
     monitor.state.subscribe(() => {
@@ -180,7 +180,7 @@ export class PresentUser {
       former.end();
       if (endsLink) linkEnded.abort();
     });
-    void this.#formerEnded.finally(Outbox.of(this.#parts.connection).hold());
+    void this.#formerEnded.finally(outboxPortOf(this.#parts.connection).hold());
   }
 
   #newClient(user: User): UserClient {
@@ -199,7 +199,7 @@ export class PresentUser {
         this.#listener.cleared();
       },
     });
-    void client.opening.finally(Outbox.of(this.#parts.connection).hold());
+    void client.opening.finally(outboxPortOf(this.#parts.connection).hold());
     return client;
   }
 }

@@ -8,7 +8,7 @@ import { Retry } from '../../connection/retry.ts';
 import type { Status } from '../../connection/status.ts';
 import type { User } from '../../connection/users.ts';
 import { isJudged } from '../../outbox/outbox-write.ts';
-import { storedWritesOf } from '../../outbox/write-store.ts';
+import { storedWritesOf } from '../../outbox/stored-writes.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { partOf } from '../storage/user-storage.ts';
 

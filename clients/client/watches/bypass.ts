@@ -4,7 +4,7 @@
  *
  *   usable ── storageBypassed ──▶ bypassed ── storageRestored ──▶ recovering ── deviceCaughtUp ──▶ usable
  */
-import { tokenIn } from '../api/requests.ts';
+import { tokenIn } from '../api/results.ts';
 import { step } from '../machines/machine.ts';
 import { isBehind } from '../seen/token-order.ts';
 import { showServerAnswer } from './query-results.ts';

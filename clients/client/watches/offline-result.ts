@@ -2,7 +2,8 @@
 import type { LocalRequest, Uncovered } from '../../device/engine-types.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { ServerValues } from '../../device/values/server-values.ts';
-import { type ClientRequest, resultFrom } from '../api/requests.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import { withSchemaHint } from '../rows/shown-state.ts';
 import type { ReadSession } from './device.ts';

@@ -6,7 +6,7 @@
  */
 import { sameJson } from '../../device/results.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
-import { resultFrom } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import { step } from '../machines/machine.ts';
 import { offlineResult } from './offline-result.ts';

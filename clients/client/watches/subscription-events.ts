@@ -5,7 +5,7 @@
  * makes a subscription change its source, that first event is dropped if the app is known to have this state.
  * Otherwise the app gets it, with `initial: true` as after a reconnect, and so misses nothing.
  */
-import { resultFrom } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
 import { step } from '../machines/machine.ts';
 import { withSchemaHint } from '../rows/shown-state.ts';

@@ -23,7 +23,7 @@
  * This file decides who answers. query-results.ts and subscription-events.ts decide what the app gets, and bypass.ts
  * has the transitions for a storage that fails. All are pure.
  */
-import { resultFrom } from '../api/requests.ts';
+import { resultFrom } from '../api/results.ts';
 import { step } from '../machines/machine.ts';
 import { awaitsServer, bypass, fallBackOnDevice, finishRecovery, mayDeviceStandIn, recover } from './bypass.ts';
 import { chooseResult, endHold, showServerAnswer } from './query-results.ts';

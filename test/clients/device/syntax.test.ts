@@ -1,6 +1,7 @@
 /** The client reads a document by its syntax tree, so a string, a comment or an alias decides nothing. */
 import { expect, it } from 'vitest';
-import { requestOf, resultFrom } from '../../../clients/client/api/requests.ts';
+import { requestOf } from '../../../clients/client/api/requests.ts';
+import { resultFrom } from '../../../clients/client/api/results.ts';
 import { mayLackToken } from '../../../clients/client/users/absence.ts';
 import { continuationOf } from '../../../clients/libraries/continuation.ts';
 import { differByOffset } from '../../../clients/urql/seam.ts';
