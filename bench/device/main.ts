@@ -9,6 +9,7 @@
  * and `zero`. `--data FOLDER` keeps the imported issues of both sides for the next run.
  * The part `first-screens` measures the same app from the navigation, scripts included. `--documents 20000` makes it quick.
  * The part `encryption` compares an encrypted start with a plain one, at each size of `--rows`.
+ * The part `sizes` only bundles pages, and takes a few seconds.
  */
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,6 +30,7 @@ import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
 import { measureFirstScreens } from './screens/first-screens.ts';
 import { measureScreens } from './screens/screens.ts';
+import { measureSizes } from './sizes.ts';
 import { load } from './sync/load.ts';
 import { runPart } from './sync/part.ts';
 import { returns } from './sync/returns.ts';
@@ -52,7 +54,7 @@ const isChosen = (name: string) => options.only?.split(',').includes(name) ?? tr
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
 const syncParts = { load, lines, returns, tasks };
-const parts = ['lists', 'field', 'first-screens', 'screens', 'encryption', ...Object.keys(syncParts)];
+const parts = ['sizes', 'lists', 'field', 'first-screens', 'screens', 'encryption', ...Object.keys(syncParts)];
 if (![undefined, ...parts].includes(options.part)) throw new RangeError(`--part must be one of ${parts.join(', ')}`);
 const defaultParts = options.only === undefined ? parts : ['lists'];
 const chosenParts = options.part === undefined ? defaultParts : [options.part];
@@ -143,6 +145,7 @@ const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
 // PostgreSQL runs as another user, and must reach its own folder in this one.
 chmodSync(folder, 0o711);
 try {
+  if (chosenParts.includes('sizes')) publish('The size of the scripts', await measureSizes());
   if (chosenParts.includes('lists')) {
     if (isChosen('client') || isChosen('tanstack')) await withOurServer(join(folder, 'site'), measureOurs);
     if (isChosen('zero')) await measureZero();
