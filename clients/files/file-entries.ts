@@ -50,6 +50,9 @@ export const storedBytes = (entry: FileEntry | undefined): number =>
 /** How many keys of chunks the entry uses. */
 export const placesOf = (entry: FileEntry | undefined): number => chunkCount(storedBytes(entry));
 
+/** The channel on which the tabs of a store name the entries that they change. */
+export const filesChannelOf = (device: string): string => `tideline files ${device}`;
+
 export const entryPrefix = 'file entry ';
 export const chunkKey = (key: string, place: number): string => `file chunk ${key} ${place} `;
 

@@ -15,7 +15,7 @@ import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/sto
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
 import { checkAttached } from './attached-files.ts';
 import { FileCache } from './file-cache.ts';
-import type { FileEntry } from './file-entries.ts';
+import { type FileEntry, filesChannelOf } from './file-entries.ts';
 import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
 import { isAdded, isOnlyHere, isWhole } from './file-states.ts';
@@ -85,7 +85,7 @@ export class UserFiles {
       changed,
       fetch: (id) => this.reads.fetch(id),
     });
-    this.#tellTabs = joinTabs(`tideline files ${options.name}`, (key) => void store.refresh(key).catch(ignore), signal);
+    this.#tellTabs = joinTabs(filesChannelOf(options.name), (key) => void store.refresh(key).catch(ignore), signal);
     const check = async (round: AbortSignal) => void (isLeader() && (await checkAttached(store, cache, route, round)));
     inRounds(connection, check, signal);
     storage.onEnd((end) => end === 'lost' && void store.load().catch(ignore));

@@ -2,6 +2,9 @@
 import * as diagnostics from './diagnostics-chunk.ts';
 import * as files from './files-chunk.ts';
 import * as formerWrites from './former-writes-chunk.ts';
+import * as lost from './lost-chunk.ts';
+import * as moves from './moves-chunk.ts';
+import * as numbers from './numbers-chunk.ts';
 import type { FetchChunks } from './optional-chunks.ts';
 import * as sites from './sites-chunk.ts';
 
@@ -9,5 +12,8 @@ export const bundledChunks: FetchChunks = {
   diagnostics: async () => diagnostics,
   files: async () => files,
   formerWrites: async () => formerWrites,
+  lost: async () => lost,
+  moves: async () => moves,
+  numbers: async () => numbers,
   sites: async () => sites,
 };

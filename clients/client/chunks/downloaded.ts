@@ -5,5 +5,8 @@ export const downloadedChunks: FetchChunks = {
   diagnostics: () => import('./diagnostics-chunk.ts'),
   files: () => import('./files-chunk.ts'),
   formerWrites: () => import('./former-writes-chunk.ts'),
+  lost: () => import('./lost-chunk.ts'),
+  moves: () => import('./moves-chunk.ts'),
+  numbers: () => import('./numbers-chunk.ts'),
   sites: () => import('./sites-chunk.ts'),
 };

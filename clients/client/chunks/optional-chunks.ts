@@ -9,12 +9,18 @@ import { ChunkLoader } from '../session/chunk-loader.ts';
 import type * as diagnostics from './diagnostics-chunk.ts';
 import type * as files from './files-chunk.ts';
 import type * as formerWrites from './former-writes-chunk.ts';
+import type * as lost from './lost-chunk.ts';
+import type * as moves from './moves-chunk.ts';
+import type * as numbers from './numbers-chunk.ts';
 import type * as sites from './sites-chunk.ts';
 
 export interface OptionalCode {
   readonly diagnostics: typeof diagnostics;
   readonly files: typeof files;
   readonly formerWrites: typeof formerWrites;
+  readonly lost: typeof lost;
+  readonly moves: typeof moves;
+  readonly numbers: typeof numbers;
   readonly sites: typeof sites;
 }
 
@@ -31,6 +37,9 @@ export function optionalChunksOf(fetches: FetchChunks): OptionalChunks {
     diagnostics: loader('diagnostics', 'inspect'),
     files: loader('files', 'files'),
     formerWrites: loader('formerWrites', 'the unsent writes of an adapter'),
+    lost: loader('lost', 'lost rows'),
+    moves: loader('moves', 'a change of the address'),
+    numbers: loader('numbers', 'reserved numbers'),
     sites: loader('sites', 'lists of addresses and offline passes'),
   };
 }

@@ -13,11 +13,14 @@ import type { OnlineLink } from '../link/online-link.ts';
 import { isOnline, patienceMilliseconds } from '../link/server-operations.ts';
 import type { OperationQueue } from '../queue/operation-queue.ts';
 import type { ConfirmedCopy } from '../rows/confirmed-copy.ts';
+import { filesOf } from '../rows/lost-pages.ts';
+import type { LostStore } from '../rows/lost-store.ts';
 import type { KeyedScope } from '../rows/scopes.ts';
 import type { ShownState } from '../rows/shown-state.ts';
 import { storageOf } from '../storage/user-storage.ts';
 import { FileUrls } from './file-urls.ts';
 import { OperationFiles } from './operation-files.ts';
+import { VisitorFiles } from './visitor-files.ts';
 
 const probeMilliseconds = 3_000;
 
@@ -27,7 +30,7 @@ export interface FilesContext {
   readonly status: Status;
   readonly queue: OperationQueue;
   readonly shown: Pick<ShownState, 'basedOn' | 'attachments' | 'engine' | 'files'>;
-  readonly store: { readonly copy: Pick<ConfirmedCopy, 'has' | 'rowsOf'> };
+  readonly store: { readonly copy: Pick<ConfirmedCopy, 'has' | 'rowsOf'>; readonly lost: Pick<LostStore, 'pages'> };
   /** The loaded scopes whose attachments the app wants offline. */
   readonly filesScopes: readonly KeyedScope[];
   /** Makes this tab the leader. */
@@ -72,7 +75,11 @@ export class SessionFiles {
     });
   }
 
-  async open(): Promise<void> {
+  async open(): Promise<this> {
+    const { pages } = this.#context.store.lost;
+    const keepLost = () => this.operations.keepLost(new Map([...pages.get().values()].flatMap(filesOf)));
+    pages.subscribe(keepLost);
+    keepLost();
     await this.userFiles.store.load().catch(ignore);
     this.rowsChanged(this.#context.shown.attachments);
     this.#isOpen = true;
@@ -80,6 +87,12 @@ export class SessionFiles {
     const { shown } = this.#context;
     const blanks = shown.files.attach(this.#urls);
     shown.engine?.showFiles(blanks);
+    return this;
+  }
+
+  /** @param storage the visitor's part */
+  ofVisitor(storage: DeviceStorage): VisitorFiles {
+    return new VisitorFiles(storage, this.userFiles.store);
   }
 
   rowsChanged(changes: readonly RowUpdate[]): void {

@@ -15,9 +15,8 @@ import type { User } from '../../connection/users.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 import { idOf } from '../../sync/row-changes.ts';
 import type { LostRows } from '../api/types.ts';
-import type { OperationFiles } from '../files/operation-files.ts';
 import type { DeviceStore } from '../rows/device-store.ts';
-import type { FormerRow, Page } from '../rows/lost-pages.ts';
+import { type FormerRow, filesOf, lostChannelOf, type Page } from '../rows/lost-pages.ts';
 import type { LostStore } from '../rows/lost-store.ts';
 import { noLostRows } from './no-lost-rows.ts';
 import { judgedPages, sampleOf } from './verdicts.ts';
@@ -41,38 +40,37 @@ export class LostList {
   entries: readonly LostRows[] = noLostRows;
   readonly #context: LostListContext;
   readonly #store: LostStore;
-  readonly #files: Pick<OperationFiles, 'keepLost'>;
   readonly #tellTabs: TellTabs<'changed'>;
   readonly #entriesByPage = new WeakMap<Page, LostRows>();
   /** Undefined unless the server is being asked. */
   #judging: Promise<void> | undefined;
 
-  /**
-   * Call it before the files open, so that their clean-up deletes no file of a lost row.
-   * @param name names the channel, so it must be the same in all tabs of the store
-   */
-  constructor(context: LostListContext, files: Pick<OperationFiles, 'keepLost'>, name: string) {
+  /** @param name names the channel, so it must be the same in all tabs of the store */
+  constructor(context: LostListContext, name: string) {
     const { store, connection } = context;
     // Node warns of more than ten listeners on one signal.
     const signal = anySignal([context.signal]);
     this.#context = context;
     this.#store = store.lost;
-    this.#files = files;
-    this.#tellTabs = joinTabs(`tideline lost ${name}`, () => void store.inTurn(() => store.lost.load()), signal);
-    store.lost.pages.subscribe(() => {
-      this.#show();
-      if (context.queue.isReady()) void this.#judge();
-    });
-    this.#show();
+    this.#tellTabs = joinTabs(lostChannelOf(name), () => void store.inTurn(() => store.lost.load()), signal);
     inRounds(connection, (round) => this.#checkAgain(round), signal);
+  }
+
+  /** Call it in a task of the `DeviceStore`. */
+  async open(): Promise<this> {
+    const follow = () => {
+      this.#show();
+      if (this.#context.queue.isReady()) void this.#judge();
+    };
+    // Another tab may have changed the pages while this code was loading.
+    await this.#store.load().catch(ignore);
+    this.#store.pages.subscribe(follow);
+    follow();
+    return this;
   }
 
   /** Resolves once all suspects are judged, or a request has failed. The next periodic check then tries again. */
   async settled(): Promise<void> {
-    const { queue, store } = this.#context;
-    // The leading tab stores rows that a restore may have lost, and tells no other tab until the server has judged
-    // them. So a following tab reads them from the storage.
-    if (!queue.isReady()) await store.inTurn(() => store.lost.load());
     await this.#judge();
   }
 
@@ -146,7 +144,6 @@ export class LostList {
 
   #show(): void {
     const pages = [...this.#store.pages.get()];
-    this.#files.keepLost(new Map(pages.flatMap(([, page]) => filesOf(page))));
     const entries = pages.flatMap(([id, page]) => (page.isJudged ? this.#entryOf(id, page) : []));
     const shown = this.entries;
     if (entries.length !== shown.length || entries.some((entry, at) => entry !== shown[at])) this.entries = entries;
@@ -165,5 +162,3 @@ export class LostList {
     return entry;
   }
 }
-
-const filesOf = ({ rows }: Page) => rows.flatMap(({ attachments = {} }) => Object.entries(attachments));

@@ -50,11 +50,12 @@ export interface MutationSession {
 /** The parts that exist only once the user's session has opened. */
 export interface MutationDevice {
   readonly session: MutationSession;
-  /** The code for files comes with the second chunk. */
+  /** The code for files and numbers comes with optional chunks. */
   readonly later: {
     readonly hasUnsentFiles: boolean;
-    readonly present: { readonly files: SessionFiles } | undefined;
-    get(): Promise<{ readonly files: SessionFiles }>;
+    readonly files: SessionFiles | undefined;
+    /** @throws {RequestError} */
+    openFiles(): Promise<SessionFiles>;
     /** @returns undefined if that code does not load soon */
     heldNumbers(): Promise<Pick<HeldNumbers, 'attempt'> | undefined>;
     /** @returns undefined if the request names no file */

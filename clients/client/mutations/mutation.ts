@@ -215,7 +215,7 @@ export class Mutation {
 
   async #storeFiles(): Promise<boolean> {
     const { later, formerUser } = this.#device;
-    const { files } = await later.get();
+    const files = await later.openFiles();
     // A mutation that fails without a token is kept for the user who was signed in, and needs its files then.
     return await files.storeVariables(
       this.#call.request.fileVariables,
@@ -234,12 +234,12 @@ export class Mutation {
 
   /** The files that the mutation names, as far as they were added on this device. */
   get #ownFiles(): readonly string[] {
-    const files = this.#host.device?.later.present?.files;
+    const files = this.#host.device?.later.files;
     return files?.ownAmong([...attachmentIdsIn(JSON.stringify(this.#call.request.body))]) ?? [];
   }
 
   async #upload(): Promise<MutationEvent> {
-    await this.#device.later.present?.files.uploaded(this.#ownFiles);
+    await this.#device.later.files?.uploaded(this.#ownFiles);
     return finished;
   }
 
@@ -303,7 +303,7 @@ export class Mutation {
     const { fileVariables } = this.#call.request;
     const uploaded = fileVariables.length === 0 ? [] : await this.#host.uploadFromMemory(fileVariables);
     if (uploaded === undefined) throw unstorable(cause, 'go online, and make it again');
-    const operations = this.#host.device?.later.present?.files.operations;
+    const operations = this.#host.device?.later.files?.operations;
     const ids = this.#ownFiles.filter((id) => !uploaded.includes(id));
     if (operations === undefined || ids.length === 0) return;
     if (ids.some((id) => operations.lacks(id))) throw unstorable(cause, 'make it again once its files are uploaded');
@@ -325,7 +325,7 @@ export class Mutation {
     const { replaced } = this.#call;
     const token = tokenIn(result);
     if (token === undefined) return finished;
-    if (!result.errors) for (const id of this.#ownFiles) device?.later.present?.files.operations.attached(id);
+    if (!result.errors) for (const id of this.#ownFiles) device?.later.files?.operations.attached(id);
     const dismissed = replaced && device?.session.queue.outbox.dismiss(replaced.key);
     if (needsStorage) {
       await dismissed;

@@ -21,6 +21,12 @@ export interface Page {
   readonly withheld?: number;
 }
 
+/** The channel on which the tabs of a store tell each other that the pages have changed. */
+export const lostChannelOf = (device: string): string => `tideline lost ${device}`;
+
+/** The ids and records of the files that a page's rows name. */
+export const filesOf = ({ rows }: Page) => rows.flatMap(({ attachments = {} }) => Object.entries(attachments));
+
 export function* pagesOf(collection: string, token: string, suspects: Iterable<SyncRow>): Steps<readonly Page[]> {
   const pages: Page[] = [];
   let rows: FormerRow[] = [];

@@ -1,4 +1,4 @@
-/** What the tool `fileUrl` gives on a device. The code that makes the URLs comes with the second chunk. */
+/** What the tool `fileUrl` gives on a device. The code that makes the URLs comes with the chunk for files. */
 import { ignore } from '../../../common/ignore.ts';
 import { deviceFileLimits } from '../../../common/limits/devices.ts';
 import type { AttachmentRecord } from '../../../uploads/records/attachments.ts';
@@ -19,6 +19,11 @@ export interface UrlSource {
 }
 
 export class ShownFiles {
+  #ask: () => void = ignore;
+  /** Resolves when a resolver first asks for a file. */
+  readonly asked = new Promise<void>((resolve) => {
+    this.#ask = resolve;
+  });
   #source: UrlSource | undefined;
   /** The files that resolvers have asked for before there was a source. */
   readonly #early = new Set<string>();
@@ -32,6 +37,7 @@ export class ShownFiles {
     this.#isUsed = true;
     if (this.#source) return this.#source.urlOf(file, ofServer);
     this.#early.add(file.id);
+    this.#ask();
     return blankUrl;
   };
 

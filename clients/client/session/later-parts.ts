@@ -1,25 +1,23 @@
-/** The parts of a session that come with the second chunk, and what stands in for them until then (V98). */
+/** The parts of a session that come with later chunks, and what stands in for them until then (V98). */
 import { ignore } from '../../../common/ignore.ts';
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
-import { RequestError, raise, temporaryErrors } from '../../connection/request-error.ts';
-import { Retry } from '../../connection/retry.ts';
+import { type RequestError, raise } from '../../connection/request-error.ts';
 import { timeoutSignal } from '../../connection/signals.ts';
 import { isJudged } from '../../outbox/outbox-write.ts';
+import type { LostRows } from '../api/types.ts';
 import type { SessionFiles } from '../files/session-files.ts';
+import type { HeldNumbers } from '../mutations/held-numbers.ts';
 import { fileIdsOf } from '../queue/operation-queue.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
+import { OptionalParts } from './optional-parts.ts';
 import type { Parts, PartsOptions } from './second-chunk.ts';
 import type { Session } from './session.ts';
-
-const ended = temporaryErrors('NOT_SYNCED', 'the client is closed, or its user has changed: try again');
+import { type PartSource, SessionPart } from './session-part.ts';
 
 export class LaterParts {
-  /** Is set in a task of the session's store, so that the parts miss no change of rows. */
-  present: Parts | undefined;
   readonly #session: Session;
-  readonly #chunk: ChunkLoader;
-  readonly #options: PartsOptions;
-  readonly #retry: Retry;
+  readonly #second: SessionPart<Parts>;
+  readonly #optional: OptionalParts;
   /** The keys of the unsent operations that name files. */
   readonly #withFiles = new Set<string>();
 
@@ -27,14 +25,14 @@ export class LaterParts {
   constructor(session: Session, chunk: ChunkLoader, options: PartsOptions) {
     const { queue } = session;
     this.#session = session;
-    this.#chunk = chunk;
-    this.#options = options;
-    this.#retry = new Retry(() => this.#try(), { firstMilliseconds: 3_000, signal: session.signal });
+    this.#optional = new OptionalParts(session, chunk, options);
+    this.#second = new SessionPart(session, secondSource(session, chunk, options, this.#optional));
     queue.uploads = { isAside: () => this.hasUnsentFiles, join: async () => false, mend: async () => false };
     queue.store.subscribe((changes) => {
       for (const [key, write] of changes)
         if (write && !isJudged(write) && fileIdsOf(write).length > 0) this.#withFiles.add(key);
         else this.#withFiles.delete(key);
+      if (this.hasUnsentFiles) this.#optional.files.want();
     });
   }
 
@@ -42,39 +40,36 @@ export class LaterParts {
     return this.#withFiles.size > 0;
   }
 
-  /** Undefined until the files are open. */
+  /** The parts of the second chunk; undefined until they are open. */
+  get present(): Parts | undefined {
+    return this.#second.present;
+  }
+
+  /** Undefined until the files are open, which they never are in an app without files. */
   get files(): SessionFiles | undefined {
-    return this.present?.files;
+    return this.#optional.files.present;
   }
 
-  /** @throws {RequestError} */
-  async openFiles(): Promise<SessionFiles> {
-    return (await this.get()).files;
+  get lostRows(): readonly LostRows[] | undefined {
+    return this.#optional.lost.present?.entries;
   }
-
-  /** Call it when the manifest may have changed. */
-  followManifest(): void {}
 
   /** Opens the parts as soon as their code is here. It does not wait for the network. */
   async open(): Promise<void> {
-    const opened = this.#try();
-    if (this.#chunk.loaded) await opened;
+    this.#optional.start();
+    this.#second.want();
+    await this.#second.openedIfLoaded();
+    await this.#optional.openedIfLoaded();
+  }
+
+  /** @see OptionalParts.follow */
+  followManifest(): void {
+    this.#optional.follow();
   }
 
   /** @throws {RequestError} the chunk does not load, or the session has ended first */
-  async get(): Promise<Parts> {
-    if (this.present) return this.present;
-    const { engineExtension, openParts } = await this.#chunk.load();
-    const { shown, store } = this.#session;
-    // The engine is extended at once, or a waiting watch would show an error. It is extended again in the task,
-    // because the task that is running now may replace it.
-    shown.engine?.extend(engineExtension);
-    await store.inTurn(async () => {
-      shown.engine?.extend(engineExtension);
-      this.present ??= await openParts(this.#session, this.#options);
-    });
-    if (this.present === undefined) throw new RequestError(ended);
-    return this.present;
+  get(): Promise<Parts> {
+    return this.#second.get();
   }
 
   /** @returns undefined if the session has ended first @throws {RequestError} */
@@ -82,23 +77,52 @@ export class LaterParts {
     return this.get().catch((error: unknown) => (this.#session.signal.aborted ? undefined : raise(error)));
   }
 
+  /** @throws {RequestError} */
+  openFiles(): Promise<SessionFiles> {
+    return this.#optional.files.get();
+  }
+
   /** A mutation can do without reserved numbers, so it does not wait long for a download. */
-  async heldNumbers(): Promise<Parts['numbers'] | undefined> {
-    const givenUp = this.#session.until(() => this.present !== undefined, timeoutSignal(3_000));
-    await Promise.race([this.get().catch(ignore), givenUp]);
-    return this.present?.numbers;
+  async heldNumbers(): Promise<HeldNumbers | undefined> {
+    const { numbers } = this.#optional;
+    const givenUp = this.#session.until(() => numbers.present !== undefined, timeoutSignal(3_000));
+    await Promise.race([numbers.get().catch(ignore), givenUp]);
+    return numbers.present;
   }
 
   /** @returns undefined if the request names no file @throws {RequestError} */
   async filesFor(body: object): Promise<SessionFiles | undefined> {
     const [id] = attachmentIdsIn(JSON.stringify(body));
-    return id === undefined ? undefined : (await this.get()).files;
+    return id === undefined ? undefined : await this.openFiles();
   }
+}
 
-  async #try(): Promise<void> {
-    await this.get().catch((error: RequestError) => {
-      this.#session.sync.codeFailed(error);
-      this.#retry.schedule();
-    });
-  }
+function secondSource(
+  session: Session,
+  chunk: ChunkLoader,
+  options: PartsOptions,
+  optionalParts: OptionalParts,
+): PartSource<Parts> {
+  const { shown, sync } = session;
+  // If the address can change, the sync needs the code for moves from its first batch on.
+  const moves = session.mayMove ? options.optional.moves.begin() : undefined;
+  const failed = (error: RequestError) => {
+    sync.codeFailed(error);
+    return raise(error);
+  };
+  return {
+    isLoaded: () => chunk.loaded !== undefined && (moves === undefined || moves.loaded !== undefined),
+    async load() {
+      const [{ engineExtension, openParts }, movesCode] = await Promise.all([chunk.load(), moves?.load()]).catch(
+        failed,
+      );
+      // The engine is extended at once, or a waiting watch would show an error. It is extended again in the task,
+      // because the task that is running now may replace it.
+      shown.engine?.extend(engineExtension);
+      return () => {
+        shown.engine?.extend(engineExtension);
+        return openParts(session, { ...options, optionalParts, movesCode });
+      };
+    },
+  };
 }

@@ -1,9 +1,11 @@
 /**
  * The code that a device does not need to read and write its stored documents. With lazy.ts, a bundler makes it a chunk
- * of its own. The sync is part of it, so a page that has synced has all its code for a later offline start (V98).
+ * of its own. The sync is part of it, so a page that has synced has this code for a later offline start (V98).
  */
 
 import type { Steps } from '../../../replica/environment/turns.ts';
+import { raise } from '../../connection/request-error.ts';
+import { unlessAborted } from '../../connection/signals.ts';
 import { nobody, type User } from '../../connection/users.ts';
 import type { FileSettings } from '../../files/user-files.ts';
 import type { DeviceStorage, Entries } from '../../storage/storage.ts';
@@ -11,29 +13,25 @@ import type { SyncBatch } from '../../sync/batch.ts';
 import { StoredLoad } from '../../sync/stored-load.ts';
 import { SyncReader } from '../../sync/sync-reader.ts';
 import type { ClientRequest } from '../api/requests.ts';
+import type { LostRows } from '../api/types.ts';
 import { Derivation } from '../auto-sync/derivation.ts';
 import { isBound } from '../auto-sync/eviction.ts';
 import { awaitDeclared, evictedRow } from '../auto-sync/offline-calls.ts';
-import type { OptionalChunks } from '../chunks/optional-chunks.ts';
-import { SessionFiles } from '../files/session-files.ts';
-import { LostList } from '../lost/lost-list.ts';
+import type { OptionalChunks, OptionalCode } from '../chunks/optional-chunks.ts';
 import { applyKeepingSuspects } from '../lost/suspects.ts';
-import { KeptRows } from '../moves/kept-rows.ts';
 import { Moves } from '../moves/moves.ts';
 import { PostponedOperations } from '../moves/postponed-operations.ts';
-import { RecentOperations } from '../moves/recent-operations.ts';
-import { HeldNumbers } from '../mutations/held-numbers.ts';
 import { Inclusions } from '../queue/inclusions.ts';
 import { catchUpAsLeader } from '../rows/leader-catch-up.ts';
 import type { OpenReader } from '../rows/open-reader.ts';
 import { startSyncTimers } from '../rows/sync-timers.ts';
-import { partOf } from '../storage/user-storage.ts';
 import type { Absence } from '../users/absence.ts';
 import { reportUnsentOf } from '../users/ended-session.ts';
 import { HandBack } from '../users/hand-back.ts';
 import type { KeptValues } from '../values/kept-values.ts';
 import { ValueUpkeep } from '../values/value-upkeep.ts';
 import { leaderSyncOf } from './leader-sync.ts';
+import type { OptionalParts } from './optional-parts.ts';
 import type { Session } from './session.ts';
 import type { SitePort } from './site-port.ts';
 
@@ -55,10 +53,15 @@ export interface PartsOptions {
   readonly site?: SitePort | undefined;
 }
 
+/** What `LaterParts` adds to the options. */
+export interface OpenOptions extends PartsOptions {
+  readonly optionalParts: OptionalParts;
+  /** Undefined if the address cannot change. */
+  readonly movesCode: OptionalCode['moves'] | undefined;
+}
+
 export interface Parts {
-  readonly files: SessionFiles;
-  readonly lost: LostList;
-  readonly numbers: HeldNumbers;
+  readonly lost: { readonly entries: readonly LostRows[] | undefined };
   /** Undefined in a session without a token. */
   readonly handBack: HandBack | undefined;
   /** Undefined without `autoSync`. */
@@ -71,23 +74,23 @@ export interface Parts {
 }
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
-export async function openParts(session: Session, options: PartsOptions): Promise<Parts> {
-  const { storage, absence, device, fileSettings, formerUser, keptValues, site } = options;
-  const files = new SessionFiles(session, storage, device, fileSettings);
-  const lost = new LostList(session, files.operations, device);
-  await files.open();
+export async function openParts(session: Session, options: OpenOptions): Promise<Parts> {
+  const { storage, absence, formerUser, keptValues, optionalParts } = options;
   if (formerUser !== undefined) await reportUnsentOf(formerUser, storage, session.status.part(), session.signal);
-  const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
+  const openFiles = () => optionalParts.files.get();
+  const handBack = session.user === nobody ? undefined : new HandBack(session, openFiles, storage, absence);
   const derivation = session.autoSync && new Derivation(session, session.autoSync);
   const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);
   session.queue.postponed = new PostponedOperations(session.queue, session.store.copy, session.signal);
   startSyncTimers(session);
   session.catchUps.asLeader = (own, after, signal) => catchUpAsLeader(session, own, after, signal);
-  session.sync.codeLoaded(leaderSyncOf(session.sync, readerFor(session, site)));
+  session.sync.codeLoaded(leaderSyncOf(session.sync, readerFor(session, options)));
   const parts: Parts = {
-    files,
-    lost,
-    numbers: new HeldNumbers(session, partOf(storage, session.user), device),
+    lost: {
+      get entries() {
+        return optionalParts.lost.present?.entries;
+      },
+    },
     handBack,
     derivation,
     async evict(collection, id) {
@@ -95,48 +98,62 @@ export async function openParts(session: Session, options: PartsOptions): Promis
       return derivation ? await derivation.evict(row) : !isBound(session, row);
     },
     preload: (request) => (derivation ? derivation.preload(request) : awaitDeclared(session, request)),
-    syncOnce: (queued) => syncOnce(session, parts, { upkeep, site }, queued),
+    syncOnce: (queued) => syncOnce(session, { ...options, handBack, derivation, upkeep }, queued),
   };
   return parts;
 }
 
-async function syncOnce(
-  session: Session,
-  parts: Parts,
-  { upkeep, site }: { readonly upkeep: ValueUpkeep | undefined; readonly site: SitePort | undefined },
-  queued: () => Promise<unknown>,
-): Promise<boolean> {
-  const { files, lost, handBack } = parts;
+interface SyncedParts extends OpenOptions, Pick<Parts, 'handBack' | 'derivation'> {
+  readonly upkeep: ValueUpkeep | undefined;
+}
+
+async function syncOnce(session: Session, parts: SyncedParts, queued: () => Promise<unknown>): Promise<boolean> {
+  const { optionalParts, handBack, derivation, upkeep, site } = parts;
   const isEmpty = () => !session.store.findPending();
-  files.userFiles.hurry();
+  optionalParts.files.present?.userFiles.hurry();
   await queued();
   await handBack?.settled();
   await session.catchUps.run(undefined);
+  // Operations that name files wait for the code for files, so a failure of its download must end this wait.
+  if (!(await isOpen(session, optionalParts))) return false;
   if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
     await session.catchUps.run(undefined);
   if (session.refusal) throw session.refusal;
   if (site && !(await site.settled())) return false;
-  await parts.derivation?.settled();
+  await derivation?.settled();
   // New values may name rows that have yet to load, and are stored only then.
-  if (await upkeep?.refreshUnmounted()) await parts.derivation?.settled();
-  await lost.settled();
-  await parts.numbers.settled();
-  if (!files.userFiles.isIdle) {
+  if (await upkeep?.refreshUnmounted()) await derivation?.settled();
+  // The leading tab stores rows that a restore may have lost, and tells no other tab until the server has judged
+  // them. So a following tab reads them from the storage.
+  if (!session.queue.isReady()) await session.store.inTurn(() => session.store.lost.load());
+  if (!(await isOpen(session, optionalParts))) return false;
+  await optionalParts.lost.present?.settled();
+  await optionalParts.numbers.present?.settled();
+  const files = optionalParts.files.present;
+  if (files && !files.userFiles.isIdle) {
     await files.idle();
     return false;
   }
   if (session.signal.aborted || !isEmpty()) return false;
-  await files.userFiles.settled();
+  await files?.userFiles.settled();
   return true;
 }
 
-function readerFor(session: Session, site: SitePort | undefined): OpenReader {
-  const { connection, user, status, store, queue, shown, autoSync, mayMove } = session;
-  const kept = mayMove ? new KeptRows(store, queue, session.signal) : undefined;
+/** Waits for the optional parts that the session needs. @returns false if it ends first @throws {RequestError} */
+function isOpen({ signal }: Session, optionalParts: OptionalParts): Promise<boolean> {
+  return unlessAborted(optionalParts.opened(), signal).then(
+    () => true,
+    (error: unknown) => !signal.aborted && raise(error),
+  );
+}
+
+function readerFor(session: Session, { site, movesCode }: OpenOptions): OpenReader {
+  const { connection, user, status, store, queue, shown, autoSync } = session;
+  const kept = movesCode && new movesCode.KeptRows(store, queue, session.signal);
   return (storage, leader, options) => {
     const { copy } = store;
     kept?.tookLead();
-    const recent = mayMove ? new RecentOperations(storage, queue, copy) : undefined;
+    const recent = movesCode && new movesCode.RecentOperations(storage, queue, copy);
     function* apply(batch: SyncBatch): Steps<Entries> {
       const applying = applyKeepingSuspects(batch, copy, store.lost);
       if (recent && kept) return yield* recent.around(batch, kept.around(batch, recent, applying));

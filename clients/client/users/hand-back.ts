@@ -5,17 +5,17 @@
  */
 
 import { ignore } from '../../../common/ignore.ts';
-import { attachmentIdsIn, type RecordFields } from '../../../uploads/records/attachments.ts';
+import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
 import { Lock } from '../../connection/lock.ts';
-import { anySignal } from '../../connection/signals.ts';
+import { anySignal, unlessAborted } from '../../connection/signals.ts';
 import { Status } from '../../connection/status.ts';
 import { nobody, type User } from '../../connection/users.ts';
-import { isWhole } from '../../files/file-states.ts';
-import { FileStore } from '../../files/file-store.ts';
 import { isJudged, nothingSeen, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import { isCancelled } from '../../outbox/transitions.ts';
 import { WriteStore } from '../../outbox/write-store.ts';
 import { type DeviceStorage, StorageError } from '../../storage/storage.ts';
+import type { SessionFiles } from '../files/session-files.ts';
+import type { VisitorFiles } from '../files/visitor-files.ts';
 import { Cancellations } from '../queue/cancellations.ts';
 import { fileIdsOf, OperationQueue, type OperationWrite, operationIn } from '../queue/operation-queue.ts';
 import { basisKeys, ConfirmedCopy } from '../rows/confirmed-copy.ts';
@@ -31,21 +31,25 @@ interface ReturningUser {
 export class HandBack {
   readonly #session: ReturningUser;
   readonly #absence: Absence;
-  readonly #userFiles: FileStore;
-  readonly #visitorFiles: FileStore;
+  readonly #visitorFiles: () => Promise<VisitorFiles>;
   readonly #visitorWrites: WriteStore;
   /** By key, the visitor's refused writes that the user is yet to get. */
   readonly #refused = new Map<string, OutboxWrite>();
   readonly #tasks = new Lock();
   #sent: Promise<void> | undefined;
 
-  constructor(session: ReturningUser, userFiles: FileStore, storage: DeviceStorage, absence: Absence) {
+  /** @param openFiles is called only for a mutation that names a file */
+  constructor(
+    session: ReturningUser,
+    openFiles: () => Promise<SessionFiles>,
+    storage: DeviceStorage,
+    absence: Absence,
+  ) {
     // The storage has no way to remove a listener, so one that is added here would outlive the session.
     const part = { ...partOf(storage, nobody), onEnd: ignore };
     this.#session = session;
     this.#absence = absence;
-    this.#userFiles = userFiles;
-    this.#visitorFiles = new FileStore(part, ignore);
+    this.#visitorFiles = async () => (await unlessAborted(openFiles(), session.signal)).ofVisitor(part);
     this.#visitorWrites = new WriteStore(part, ignore);
     this.#inTurn(() => this.#followVisitor());
     this.takeFailed();
@@ -62,7 +66,7 @@ export class HandBack {
     await this.#tasks.settled();
   }
 
-  /** A failure of the storage is ignored, because the user's next session repeats the task. */
+  /** A failure of the storage or of a download is ignored, because the user's next session repeats the task. */
   #inTurn(task: () => Promise<void>): void {
     this.#tasks.run(() => (this.#session.signal.aborted ? undefined : task())).catch(ignore);
   }
@@ -127,16 +131,15 @@ export class HandBack {
     await this.#list(failed);
   }
 
-  /** Moves mutations, with their files, into the user's part of the storage. @throws {StorageError} */
+  /** Moves mutations, with their files, into the user's part of the storage. @throws {StorageError} @throws {RequestError} */
   async #list(failed: readonly FailedMutation[]): Promise<void> {
     if (failed.length === 0) return;
     const { queue } = this.#session;
     const writes: OperationWrite[] = [];
-    for (const mutation of failed) {
-      const { key, body, writtenAt, errors } = mutation;
-      const write = queue.writeOf(body, { basedOn: nothingSeen, writtenAt }, writtenAt, {
-        files: await this.#copyFiles(mutation),
-      });
+    for (const { key, body, writtenAt, errors } of failed) {
+      const ids = [...attachmentIdsIn(JSON.stringify(body))];
+      const files = ids.length === 0 ? {} : await (await this.#visitorFiles()).copy(ids, errors);
+      const write = queue.writeOf(body, { basedOn: nothingSeen, writtenAt }, writtenAt, { files });
       writes.push({ ...write, key, errors, state: 'refused' });
     }
     let isStored = false;
@@ -149,23 +152,7 @@ export class HandBack {
     const copied = writes.flatMap(fileIdsOf);
     if (copied.length === 0) return;
     const named = new Set([...this.#visitorWrites.writes.values()].flatMap(fileIdsOf));
-    for (const id of copied) if (!named.has(id)) await this.#visitorFiles.change(id, () => undefined);
-  }
-
-  /** Each copy is marked as a refused upload, so that only a retry sends it. @returns their records, by id */
-  async #copyFiles({ body, errors }: FailedMutation): Promise<Record<string, RecordFields>> {
-    const records: Record<string, RecordFields> = {};
-    for (const id of attachmentIdsIn(JSON.stringify(body))) {
-      const entry = await this.#visitorFiles.refresh(id);
-      if (!isWhole(entry) || entry.own === undefined) continue;
-      const own = { ...entry.own, upload: undefined, uploaded: undefined, isAttached: false, errors };
-      await this.#userFiles.change(id, (present) => present ?? { ...entry, chunks: 0, own });
-      for (let place = 0; place < entry.chunks; place += 1) {
-        const chunk = await this.#visitorFiles.chunk(id, place);
-        if (chunk !== undefined) await this.#userFiles.append(id, place, chunk);
-      }
-      records[id] = own.fields;
-    }
-    return records;
+    const visitorFiles = await this.#visitorFiles();
+    for (const id of copied) if (!named.has(id)) await visitorFiles.delete(id);
   }
 }

@@ -1,0 +1,118 @@
+/**
+ * Decides which optional chunks a session needs, and opens their parts. A feature's code loads as soon as the site's
+ * manifest or the storage shows the feature, and not at its first use, which may come when the device is offline (V200).
+ */
+import { ignore } from '../../../common/ignore.ts';
+import { memoized } from '../../../common/memoized.ts';
+import type { MaybePromise } from '../../../replica/environment/turns.ts';
+import type { Manifest, ManifestType } from '../../../resolvers/manifest.ts';
+import type { RequestError } from '../../connection/request-error.ts';
+import { anySignal } from '../../connection/signals.ts';
+import { entryPrefix, filesChannelOf } from '../../files/file-entries.ts';
+import { joinTabs } from '../../storage/tabs.ts';
+import type { SessionFiles } from '../files/session-files.ts';
+import type { LostList } from '../lost/lost-list.ts';
+import type { HeldNumbers } from '../mutations/held-numbers.ts';
+import { lostChannelOf } from '../rows/lost-pages.ts';
+import { partOf } from '../storage/user-storage.ts';
+import type { ChunkLoader } from './chunk-loader.ts';
+import type { PartsOptions } from './second-chunk.ts';
+import type { Session } from './session.ts';
+import { SessionPart } from './session-part.ts';
+
+/** The status shows a download only after this time, so that one from the browser's cache causes no flicker. */
+const slowMilliseconds = 1_000;
+
+function isOfFiles(type: ManifestType): boolean {
+  if ('scalar' in type) return type.scalar === 'Upload';
+  return 'is' in type && type.is === 'attachment';
+}
+
+const hasFiles = memoized(({ types }: Manifest) => Object.values(types).some(isOfFiles));
+
+export class OptionalParts {
+  readonly files: SessionPart<SessionFiles>;
+  readonly lost: SessionPart<LostList>;
+  readonly numbers: SessionPart<HeldNumbers>;
+  readonly #session: Session;
+  readonly #second: ChunkLoader;
+  readonly #options: PartsOptions;
+  readonly #all: SessionPart<unknown>[] = [];
+  /** Resolves once it is known whether the storage has files. */
+  #checked: Promise<void> | undefined;
+
+  constructor(session: Session, second: ChunkLoader, options: PartsOptions) {
+    const { optional, storage, device, fileSettings } = options;
+    this.#session = session;
+    this.#second = second;
+    this.#options = options;
+    this.files = this.#partOf(optional.files, (code) =>
+      new code.SessionFiles(session, storage, device, fileSettings).open(),
+    );
+    this.lost = this.#partOf(optional.lost, (code) => new code.LostList(session, device).open());
+    this.numbers = this.#partOf(
+      optional.numbers,
+      (code) => new code.HeldNumbers(session, partOf(storage, session.user), device),
+    );
+  }
+
+  /** Call it once the stored state is shown. */
+  start(): void {
+    const { device } = this.#options;
+    const { shown, signal } = this.#session;
+    // Another tab may be the first to use a feature, and this tab may have to do its work as the leader.
+    joinTabs(filesChannelOf(device), () => this.files.want(), anySignal([signal]));
+    joinTabs(lostChannelOf(device), () => this.lost.want(), anySignal([signal]));
+    void shown.files.asked.then(() => this.files.want());
+    this.follow();
+    this.#checked = this.#checkStoredFiles();
+  }
+
+  /** Call it after each task of the session's store. */
+  follow(): void {
+    const { store, shown } = this.#session;
+    const manifest = store.copy.manifest?.manifest;
+    // A row can name a file in a field of JSON, of which the manifest shows nothing.
+    if (!this.files.isWanted && shown.attachments.length > 0) this.files.want();
+    if (manifest && hasFiles(manifest)) this.files.want();
+    if (manifest?.reserves) this.numbers.want();
+    if (store.lost.pages.get().size > 0) this.lost.want();
+  }
+
+  /** @see SessionPart.openedIfLoaded */
+  async openedIfLoaded(): Promise<void> {
+    await Promise.all(this.#all.map((part) => part.openedIfLoaded()));
+  }
+
+  /** Resolves once all parts that the session needs are open. @throws {RequestError} */
+  async opened(): Promise<void> {
+    await this.#checked;
+    await Promise.all(this.#all.filter(({ isWanted }) => isWanted).map((part) => part.get()));
+  }
+
+  /** Stored files may wait for their upload, or for the clean-up. */
+  async #checkStoredFiles(): Promise<void> {
+    if (this.files.isWanted) return;
+    const entries = await partOf(this.#options.storage, this.#session.user).read(entryPrefix).catch(ignore);
+    if (entries?.size) this.files.want();
+  }
+
+  #partOf<Code, Part>(chunk: ChunkLoader<Code>, open: (code: Code) => MaybePromise<Part>): SessionPart<Part> {
+    const status = this.#session.status.part();
+    const load = async () => {
+      const timer = setTimeout(() => status.set({ loading: { loaded: 0 } }), slowMilliseconds);
+      const report = (error: RequestError | undefined) => {
+        clearTimeout(timer);
+        status.set({ loading: undefined, error });
+      };
+      const loading = Promise.all([chunk.load(), this.#second.load()]);
+      loading.then(() => report(undefined), report);
+      const [code] = await loading;
+      return () => open(code);
+    };
+    const isLoaded = () => chunk.loaded !== undefined && this.#second.loaded !== undefined;
+    const part = new SessionPart(this.#session, { load, isLoaded });
+    this.#all.push(part);
+    return part;
+  }
+}
