@@ -1,12 +1,13 @@
 /**
- * GraphQL over HTTP. The common case, a JSON POST, takes the fast path of json-post.ts. All other requests go to
- * yoga.ts, which the first of them loads.
+ * GraphQL over HTTP. The common case, a JSON POST, takes the fast path of json-post.ts, and a device's load that of
+ * bulk-post.ts. All other requests go to yoga.ts, which the first of them loads.
  */
 import type { ServerResponse } from 'node:http';
 import { lateImport } from '../../common/late-import.ts';
 import { once } from '../../common/once.ts';
 import { mediaTypeOf } from './accept.ts';
 import { runBatch } from './batch.ts';
+import { asksForBulk, runBulkPost } from './bulk-post.ts';
 import {
   bodyOf,
   type GraphQLHandler,
@@ -16,8 +17,9 @@ import {
   requestOf,
   roomFor,
 } from './graphql-http.ts';
-import { isJsonPost, runJsonPost } from './json-post.ts';
+import { areOrdinary, isJsonPost, runJsonPost } from './json-post.ts';
 import { sendBatch, sendJson } from './json-response.ts';
+import { setHeaders } from './origin-policy.ts';
 import { readJson } from './request-body.ts';
 import type { YogaHandler } from './yoga.ts';
 
@@ -40,10 +42,14 @@ export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
         );
         return sendBatch(res, headers, answers, budget);
       }
-      const answer =
-        'problem' in body
-          ? undefined
-          : runJsonPost(execution, requestOf(body.parameters, req, sender), body.parameters);
+      if ('problem' in body) return answerByYoga(req, res, headers, sender, body);
+      const request = requestOf(body.parameters, req, sender);
+      if (asksForBulk(req) && areOrdinary(body.parameters)) {
+        setHeaders(res, [...headers, 'Cache-Control', 'no-store']);
+        const rest = await runBulkPost(options, request, res, streams);
+        return rest && sendJson(res, [], mediaType, rest, budget);
+      }
+      const answer = runJsonPost(execution, request, body.parameters);
       if (answer === undefined) return answerByYoga(req, res, headers, sender, body);
       return sendJson(res, headers, mediaType, await answer, budget);
     },

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, it } from 'vitest';
+import { bulkType } from '../../common/bulk-format.ts';
 import packageFile from '../../package.json' with { type: 'json' };
 import { startChild } from '../servers/child.ts';
 import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
@@ -98,6 +99,21 @@ it('A server without typeDefs does not load the code that serves them', async ()
 
   expect(chunks.filter(servesTypeDefs)).toHaveLength(1);
   expect(server.ownFiles().filter(servesTypeDefs)).toEqual([]);
+});
+
+it("A device's load does not wait for the import of Yoga", async () => {
+  await using server = await startServer();
+  const query = 'subscription { document(collection: "notes", id: "milk") { token } }';
+
+  const answer = await fetch(`${server.url}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', accept: bulkType },
+    body: JSON.stringify({ query }),
+  });
+  await answer.body?.cancel();
+
+  expect(Object.fromEntries(answer.headers)).toMatchObject({ 'content-type': bulkType, 'cache-control': 'no-store' });
+  expect(server.packages()).not.toContain('graphql-yoga');
 });
 
 it('The first request for a feature loads its libraries', async () => {
