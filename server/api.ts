@@ -56,6 +56,7 @@ import type { Tracing } from './telemetry/tracing/tracing.ts';
 import { ByteBudget } from './traffic/byte-budget.ts';
 import { clientOf } from './traffic/clients.ts';
 import type { Dismissals } from './traffic/dismissals.ts';
+import { Arrivals, Precedence } from './traffic/precedence.ts';
 import { SharedAddress } from './traffic/shared-address.ts';
 
 export interface ApiParts extends AttachmentParts {
@@ -120,7 +121,8 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     const client = clientOf(principal, addressOf(request));
     return attachments.beginUploads((bytes) => uploads.spend(client, bytes));
   };
-  const admissions = new Admissions(replica.turns, system.waitingBytes);
+  const arrivals = new Arrivals();
+  const admissions = new Admissions(replica.turns, new Precedence(arrivals, elapsed), system.waitingBytes);
   const sparesFetchProxies = configuration.compression === 'auto';
   const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions, { sparesFetchProxies });
   const deprecations = new Deprecations({ definitions, schema, replica, timers, logger });
@@ -194,6 +196,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     openChannel: parts.store.openPresenceChannel,
     maximumSockets: system.maximumSockets ?? socketLimits.sockets,
     admissions,
+    arrivals,
     turns: replica.turns,
     secrets,
     compressesSockets: configuration.compression === 'all',

@@ -6,6 +6,9 @@ export const turnLimits = {
   turnMilliseconds: 5,
   /** L89. The most on a server whose small requests take many times as long between two turns. */
   busyTurnMilliseconds: 250,
+  /** L100. While requests keep arriving, joins wait so many times as long as they have worked, up to a limit. */
+  joinYieldFactor: 4,
+  longestJoinYieldMilliseconds: 1_000,
   /** L70. Items of lists that all operations together have promised for later turns; each takes some two kilobytes. */
   promisedItems: 25_000,
   /** L70. A small heap has fewer. An item whose reads a live query records takes about an eighth of this. */

@@ -68,7 +68,7 @@ export interface PluggedTransports extends Required<Pick<WebSocketsOptions, 'int
 export interface RouterOptions
   extends Omit<GraphQLHandlerOptions, 'socketBuffers' | 'tunnels'>,
     Pick<TunnelsOptions, 'openChannel' | 'random'>,
-    Pick<WebSocketsOptions, 'admissions' | 'compressesSockets' | 'turns' | 'now'>,
+    Pick<WebSocketsOptions, 'admissions' | 'arrivals' | 'compressesSockets' | 'turns' | 'now'>,
     Pick<
       Handlers,
       | 'attachmentsHandler'
@@ -199,7 +199,8 @@ export class Router {
 
   /** Answers a request. Never throws. */
   answer(request: IncomingMessage, response: ServerResponse): void {
-    const { elapsed, metrics, logger } = this.#options;
+    const { arrivals, elapsed, metrics, logger } = this.#options;
+    arrivals.note();
     const begun = elapsed();
     const isResolved = resolveTarget(request);
     const pathname = pathOf(request);

@@ -7,6 +7,7 @@ import { heapBytes } from '../../common/heap.ts';
 import { rateLimits } from '../../common/limits/rates.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import type { MaybePromise, Turns } from '../../replica/environment/turns.ts';
+import type { Precedence } from '../traffic/precedence.ts';
 
 /** A client starts so many before the next client does, so that a page is complete at once. */
 const startedInRow = 8;
@@ -34,6 +35,7 @@ type AdmittingTurns = Pick<Turns, 'isOver' | 'isStretched' | 'later'>;
 
 export class Admissions {
   readonly #turns: AdmittingTurns;
+  readonly #precedence: Precedence;
   readonly #mostBytes: number;
   readonly #byClient = new Map<string | undefined, Queue>();
   /** By the group of each next start, in the order of service. Colleagues start before a write outdates their event. */
@@ -41,8 +43,9 @@ export class Admissions {
   #bytes = 0;
   #hasNewSocket = false;
 
-  constructor(turns: AdmittingTurns, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
+  constructor(turns: AdmittingTurns, precedence: Precedence, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
     this.#turns = turns;
+    this.#precedence = precedence;
     this.#mostBytes = mostBytes;
   }
 
@@ -81,6 +84,7 @@ export class Admissions {
   }
 
   async #admitAll(): Promise<void> {
+    this.#precedence.begin();
     await this.#nextTurn();
     for (const [group, queues] of this.#byGroup) {
       this.#byGroup.delete(group);
@@ -107,13 +111,22 @@ export class Admissions {
     }
   }
 
-  /** Node accepts one connection in a turn. With long turns, that of a write would time out behind the sockets. */
+  /** Resolves in the next turn that neither requests nor new sockets need. */
   async #nextTurn(): Promise<void> {
-    let yielded = 0;
+    this.#precedence.pause();
+    let waitedTurns = 0;
     do {
       this.#hasNewSocket = false;
       await this.#turns.later();
-      // L89. Turns that are long anyway bring the sockets no nearer.
-    } while (this.#hasNewSocket && !this.#turns.isStretched && ++yielded < mostYielded);
+      waitedTurns += 1;
+    } while (this.#precedence.mustYield() || this.#yieldsToSockets(waitedTurns));
+    this.#precedence.begin();
+  }
+
+  /** Node accepts one connection in a turn. With long turns, that of a write would time out behind the sockets. */
+  #yieldsToSockets(waitedTurns: number): boolean {
+    // L89. Turns that are long anyway bring the sockets no nearer.
+    if (this.#turns.isStretched) return false;
+    return this.#hasNewSocket && waitedTurns < mostYielded;
   }
 }

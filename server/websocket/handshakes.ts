@@ -1,10 +1,11 @@
 /**
  * L79. Node accepts one connection in a turn, and a socket's handshake, token and subscriptions make that turn long.
  *      When all clients return at once, the connection of a write would time out behind them in the system's backlog.
- *      So handshakes wait for a turn in which no socket has arrived.
+ *      So handshakes wait for a turn in which no socket has arrived, and they yield to requests (L100).
  */
 import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Turns } from '../../replica/environment/turns.ts';
+import type { Precedence } from '../traffic/precedence.ts';
 
 /** More than one, so that handshakes keep up with sockets that arrive in most turns. */
 const answeredInLull = 4;
@@ -15,15 +16,17 @@ const mostAnswered = 32;
 export class Handshakes {
   readonly #elapsed: () => number;
   readonly #turns: Pick<Turns, 'inNextTurn'>;
+  readonly #precedence: Precedence;
   /** Each with the time of its arrival, oldest first. */
   readonly #waiting = new Map<() => void, number>();
   #hasArrival = false;
   #turnBegun = 0;
 
   /** @param elapsed a monotonic clock, in milliseconds */
-  constructor(elapsed: () => number, turns: Pick<Turns, 'inNextTurn'>) {
+  constructor(elapsed: () => number, turns: Pick<Turns, 'inNextTurn'>, precedence: Precedence) {
     this.#elapsed = elapsed;
     this.#turns = turns;
+    this.#precedence = precedence;
   }
 
   get waiting(): number {
@@ -32,12 +35,23 @@ export class Handshakes {
 
   /** @param answer is called in a later turn */
   add(answer: () => void): void {
-    if (this.#waiting.size === 0) this.#goOn();
+    if (this.#waiting.size === 0) {
+      this.#precedence.begin();
+      this.#goOn();
+    }
     this.#waiting.set(answer, this.#elapsed());
     this.#hasArrival = true;
   }
 
+  #takeTurn(): void {
+    if (this.#precedence.mustYield()) {
+      this.#hasArrival = false;
+      this.#turns.inNextTurn(() => this.#takeTurn());
+    } else this.#answerSome();
+  }
+
   #answerSome(): void {
+    this.#precedence.begin();
     const [oldest = 0] = this.#waiting.values();
     const now = this.#elapsed();
     const isDue = !this.#hasArrival || now - oldest >= socketLimits.handshakeWaitMilliseconds;
@@ -54,6 +68,7 @@ export class Handshakes {
 
   #goOn(): void {
     this.#turnBegun = this.#elapsed();
-    this.#turns.inNextTurn(() => this.#answerSome());
+    this.#precedence.pause();
+    this.#turns.inNextTurn(() => this.#takeTurn());
   }
 }

@@ -15,6 +15,7 @@ import type { Result } from '../operation/result.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import { clientOf } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
+import { type Arrivals, Precedence } from '../traffic/precedence.ts';
 import { Rounds } from '../traffic/rounds.ts';
 import { withinTime } from '../traffic/within-time.ts';
 import { Handshakes } from './handshakes.ts';
@@ -27,6 +28,7 @@ export interface WebSocketsOptions extends SessionServices {
   readonly schema: GraphQLSchema;
   readonly dismissals: Dismissals;
   readonly turns: Turns;
+  readonly arrivals: Arrivals;
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
   readonly compressesSockets: boolean;
@@ -65,8 +67,8 @@ export class WebSockets {
       allowSynchronousEvents: false,
     });
     this.#shares = new ClientShares(options.maximumSockets);
-    this.#handshakes = new Handshakes(options.elapsed, options.turns);
-    const { schema } = options;
+    const { schema, elapsed, turns, arrivals } = options;
+    this.#handshakes = new Handshakes(elapsed, turns, new Precedence(arrivals, elapsed));
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
       connectionInitWaitTimeout: socketLimits.connectionInitMilliseconds,
       onConnect: async (context) => {
@@ -212,6 +214,7 @@ export class WebSockets {
       outlet.confirmed(data);
     });
     socket.on('message', (data) => {
+      this.#options.arrivals.note();
       outlet.received();
       const message = String(data);
       session.received(message).catch((err: unknown) => closeAfter(err, message, outlet, logger));

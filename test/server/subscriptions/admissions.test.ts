@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { Turns } from '../../../replica/environment/turns.ts';
 import { Admissions } from '../../../server/subscriptions/admissions.ts';
+import { Arrivals, Precedence } from '../../../server/traffic/precedence.ts';
 
 /** A turn has time for three starts. */
 function open(maximum?: number) {
@@ -11,8 +12,10 @@ function open(maximum?: number) {
       trace += ' ';
       call();
     });
-  const turns = new Turns({ elapsed: () => trace.length, next, milliseconds: 3 });
-  const admissions = new Admissions(turns, maximum);
+  const elapsed = () => trace.length;
+  const turns = new Turns({ elapsed, next, milliseconds: 3 });
+  const arrivals = new Arrivals();
+  const admissions = new Admissions(turns, new Precedence(arrivals, elapsed), maximum);
   const start = async (client: string) => {
     const admitted = admissions.enter({ client, group: client.toLowerCase(), bytes: 1 });
     if (admitted) await admitted;
@@ -20,6 +23,7 @@ function open(maximum?: number) {
   };
   return {
     admissions,
+    arrivals,
     turns,
     start: (clients: string) => Promise.all([...clients].map(start)),
     trace: () => trace.trim(),
@@ -70,4 +74,30 @@ it('L89: does not wait for sockets while the turns are long anyway', async () =>
   for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketArrived();
   await started;
   expect(trace()).toBe('xxx a');
+});
+
+it('L100: starts none in a turn in which a request has arrived, and goes on in the first without one', async () => {
+  const { arrivals, start, trace } = open();
+  const started = start('xxxabcdef');
+  for (let turn = 0; turn < 5; turn += 1) {
+    arrivals.note();
+    await new Promise(setImmediate);
+  }
+  await started;
+  expect(trace()).toBe(`xxx${' '.repeat(6)}abc def`);
+});
+
+it('L100: still starts subscriptions if a request arrives in every turn', async () => {
+  const { arrivals, start, trace } = open();
+  const started = start('xxxabcdef');
+  for (; !trace().endsWith('f'); await new Promise(setImmediate)) arrivals.note();
+  await started;
+  expect(trace()).toBe(['xxx', 'abc', 'def'].join(' '.repeat(20)));
+});
+
+it('L100: starts a single subscription at once, whatever has arrived before', () => {
+  const { arrivals, start, trace } = open();
+  arrivals.note();
+  void start('a');
+  expect(trace()).toBe('a');
 });

@@ -1,16 +1,24 @@
 /** When the handshakes of new sockets are answered. */
 import { expect, it } from 'vitest';
 import { socketLimits } from '../../../common/limits/sockets.ts';
+import { Arrivals, Precedence } from '../../../server/traffic/precedence.ts';
 import { Handshakes } from '../../../server/websocket/handshakes.ts';
 
-/** @param arrivals for each turn, the letter of a socket that arrives, or a dot @returns what each turn has answered */
+/**
+ * @param arrivals for each turn, the letter of a socket that arrives, `!` for a request, or a dot
+ * @returns what each turn has answered
+ */
 function answersTo(arrivals: string, turnMilliseconds = 1): string[] {
   const turns: string[] = [];
   const due: (() => void)[] = [];
-  const handshakes = new Handshakes(() => turns.length * turnMilliseconds, { inNextTurn: (call) => due.push(call) });
+  const elapsed = () => turns.length * turnMilliseconds;
+  const requests = new Arrivals();
+  const inNextTurn = (call: () => void) => due.push(call);
+  const handshakes = new Handshakes(elapsed, { inNextTurn }, new Precedence(requests, elapsed));
   let answered = '';
   for (const socket of arrivals) {
-    if (socket !== '.') handshakes.add(() => (answered += socket));
+    if (socket === '!') requests.note();
+    else if (socket !== '.') handshakes.add(() => (answered += socket));
     for (const call of due.splice(0)) call();
     turns.push(answered);
     answered = '';
@@ -38,4 +46,13 @@ it('L79: answers after a while, even if sockets never stop arriving', () => {
 
 it('L89: answers more in each turn if the turns are long', () => {
   expect(answersTo('abcdefgh..', 30).slice(-2)).toEqual(['abcdef', 'gh']);
+});
+
+it('L100: answers none in a turn in which a request has arrived', () => {
+  expect(answersTo('abcdef!!.!.').slice(6)).toEqual(['', '', 'abcd', '', 'ef']);
+});
+
+it('L100: still answers if a request arrives in every turn', () => {
+  const turns = answersTo(`abcdef${'!'.repeat(40)}`);
+  expect([turns.indexOf('abcd'), turns.indexOf('ef')]).toEqual([25, 45]);
 });
