@@ -5,11 +5,13 @@ import type { Client, ClientOptions } from './api/types.ts';
 import { bundledChunks } from './chunks/bundled.ts';
 import { clientOf } from './create-client.ts';
 import { ChunkLoader } from './session/chunk-loader.ts';
+import * as deviceChunk from './session/device-chunk.ts';
 import * as secondChunk from './session/second-chunk.ts';
 
 export * from './exports.ts';
 
 /** @throws {RequestError} an option is wrong */
 export function createClient<Collections = AnyCollections>(options: ClientOptions<Collections>): Client<Collections> {
-  return clientOf(options, new ChunkLoader(async () => secondChunk).begin(), bundledChunks);
+  const device = { loaded: deviceChunk, load: async () => deviceChunk };
+  return clientOf(options, new ChunkLoader(async () => secondChunk).begin(), bundledChunks, device);
 }

@@ -7,34 +7,36 @@ import { badInput } from '../connection/request-error.ts';
 import { statusOf } from '../connection/status.ts';
 import { guarded, type Store, WritableStore } from '../connection/store.ts';
 import { isSomebody, type User } from '../connection/users.ts';
-import { ServerAnswer } from '../device/values/server-answer.ts';
 import type { UserFiles } from '../files/user-files.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { Inspection } from './api/inspection.ts';
-import { type ClientRequest, requestOf } from './api/requests.ts';
+import { type Operation, operationOf } from './api/operations.ts';
+import type { ClientRequest } from './api/requests.ts';
 import { failure } from './api/results.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, Result, WatchOptions } from './api/types.ts';
 import type { OptionalChunks } from './chunks/optional-chunks.ts';
 import { ClientFiles } from './files/client-files.ts';
-import { AppResolvers } from './rows/app-resolvers.ts';
+import { isFirstVisit } from './link/first-visit.ts';
 import { conflictsIn } from './rows/conflicts.ts';
-import type { ResolverOptions } from './rows/resolver-options.ts';
+import { type ResolverOptions, resolvedFieldsOf } from './rows/resolver-options.ts';
 import { checkedName, nameOf, withoutFiles } from './rows/scopes.ts';
-import { AppWatches, type Watch } from './session/app-watches.ts';
+import { type AppWatch, AppWatches } from './session/app-watches.ts';
 import type { ChunkLoader } from './session/chunk-loader.ts';
+import type { ClientParts } from './session/client-parts.ts';
 import { ClientStatusSource } from './session/client-status.ts';
-import { formerWritesAdopter } from './session/former-writes.ts';
+import type * as deviceChunk from './session/device-chunk.ts';
+import { DeviceCode, type Loader } from './session/device-code.ts';
 import { checkedOptions } from './session/options.ts';
 import { PresentUser } from './session/present-user.ts';
-import type { ClientParts, Device, UserClient } from './session/user-client.ts';
+import type { UserClient } from './session/user-client.ts';
+import type { Device } from './session/user-device.ts';
 import { StorageGate } from './storage/storage-gate.ts';
 import { StorageMonitor } from './storage/storage-monitor.ts';
 import { clearUser } from './storage/user-storage.ts';
-import { Absence, mayLackToken } from './users/absence.ts';
 import { CookieUser } from './users/cookie-user.ts';
 import { type PassCode, PassGate } from './users/pass-gate.ts';
-import { closed, mayHaveUnsent } from './users/session-errors.ts';
+import { mayHaveUnsent } from './users/session-errors.ts';
 
 type Options = Omit<ClientOptions, 'sync' | 'url' | keyof ResolverOptions> &
   ConnectionOptions &
@@ -42,14 +44,10 @@ type Options = Omit<ClientOptions, 'sync' | 'url' | keyof ResolverOptions> &
     readonly sync?: readonly unknown[] | undefined;
     readonly passCode: PassCode;
     readonly optional: OptionalChunks;
+    readonly deviceChunk: Loader<typeof deviceChunk>;
+    /** @see ClientParts */
+    readonly answersEarly: boolean;
   };
-
-/** Waits for the user's session, also while the storage hangs. @throws {RequestError} it will never open */
-async function deviceOf({ opening }: UserClient): Promise<Device> {
-  const device = await opening;
-  if (device === undefined) throw closed();
-  return device;
-}
 
 export class DeviceClient {
   readonly connection: Connection;
@@ -65,7 +63,9 @@ export class DeviceClient {
   readonly #cookieUser: CookieUser | undefined;
   readonly #status: ClientStatusSource;
   readonly #watches = new AppWatches();
-  readonly #adoptFormerWrites: (collections: readonly string[]) => void;
+  readonly #code: DeviceCode<deviceChunk.DeviceLayer>;
+  /** Whether a query that comes before the engine leaves without waiting for the storage to open. */
+  readonly #asksAhead: boolean;
   readonly #clearListeners: (() => void)[] = [];
   /** `closed` resolves even if the storage hangs, and `stored` only once it has answered. */
   #closing: { readonly closed: Promise<void>; readonly stored: Promise<void> } | undefined;
@@ -80,7 +80,7 @@ export class DeviceClient {
       catchUp: async (signal) => await (await this.#user.client?.opening)?.session.resume(signal),
     });
     const gate = new StorageGate(storage, monitor);
-    const resolvers = new AppResolvers(given, () => chunk.loaded?.engineExtension);
+    resolvedFieldsOf(given.resolvers);
     this.#gate = gate;
     this.#cookieUser = given.accessToken ? undefined : new CookieUser(gate, monitor);
     const passGate = new PassGate(given);
@@ -95,14 +95,19 @@ export class DeviceClient {
       chunk,
       optional: given.optional,
       options,
-      resolvers,
-      absence: new Absence(gate, resolvers),
+      answersEarly: given.answersEarly,
       fileSettings: { cacheBytes: options.fileCacheBytes, sha256: options.sha256, pauseChoice: this.files.pauseChoice },
       serverRan: () => this.#cookieUser?.checkIfUsed(),
     };
     this.#status = new ClientStatusSource(connection, monitor.state);
     this.status = this.#status.store;
-    this.#user = new PresentUser(this.#parts, gate, {
+    gate.serve(connection);
+    passGate.start({ connection, storage: gate, monitor, cookieUser: this.#cookieUser, signal: connection.lifetime });
+    this.#cookieUser?.start(connection);
+    this.#code = new DeviceCode(given.deviceChunk, ({ DeviceLayer }) => new DeviceLayer(this.#parts, given));
+    // The user may take any time to give the key of an encrypted store, and the answer would be old by then.
+    this.#asksAhead = this.#code.loaded === undefined && storage.encryption === undefined && isFirstVisit();
+    this.#user = new PresentUser(this.#parts, this.#code, gate, {
       changed: () => this.#showUser(),
       cleared: () => {
         passGate.passes?.forget(connection.lastSignedIn);
@@ -110,11 +115,14 @@ export class DeviceClient {
       },
       unknown: (error) => this.#status.cannotOpen(error),
     });
-    gate.serve(connection);
-    passGate.start({ connection, storage: gate, monitor, cookieUser: this.#cookieUser, signal: connection.lifetime });
-    this.#cookieUser?.start(connection);
-    this.#adoptFormerWrites = formerWritesAdopter(connection, given.optional);
-    this.#adoptFormerWrites((given.sync ?? []).map((scope) => String(Object(scope).collection)));
+    this.#follow();
+    this.#user.start();
+  }
+
+  #follow(): void {
+    const { connection, monitor } = this.#parts;
+    const codeStatus = statusOf(connection).part();
+    this.#code.state.subscribe(() => codeStatus.set({ error: this.#code.error }));
     let wasConnected = false;
     connection.status.subscribe(() => {
       const { isConnected } = connection.status.get();
@@ -124,16 +132,16 @@ export class DeviceClient {
       this.#showUser();
     });
     monitor.state.subscribe(() => monitor.state.get().kind === 'hanging' && this.#showUser());
-    this.#user.start();
   }
 
   readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
     try {
-      const request = requestOf(document, variables, options, 'with files');
-      if (request.kind === 'subscription')
+      const operation = operationOf(this.#code.loaded, document, variables, options, 'with files');
+      if (operation.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
-      if (request.kind === 'mutation') return await this.#mutate(request, options);
-      const query = ({ queries, mutations }: UserClient) => mutations.settled().then(() => queries.run(request));
+      if (operation.kind === 'mutation') return await this.#mutate(operation, options);
+      void this.#askAhead(operation);
+      const query = (client: UserClient) => client.query(operation);
       return await this.#user.read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
       return failure(error);
@@ -146,15 +154,16 @@ export class DeviceClient {
     listener: (result: Result) => void,
     options?: WatchOptions,
   ) => {
-    let watch: Watch | undefined;
+    let watch: AppWatch | undefined;
     let isStopped = false;
     const next = (result: Result) => isStopped || guarded(() => listener(result));
     const start = async () => {
-      const request = requestOf(document, variables, options);
-      if (request.kind === 'mutation')
+      const operation = operationOf(this.#code.loaded, document, variables, options);
+      if (operation.kind === 'mutation')
         throw badInput('watch follows queries and subscriptions: pass a mutation to execute');
-      watch = { request, next, ended: () => request.kind === 'subscription' && guarded(() => options?.onEnd?.()) };
+      watch = { operation, next, ended: () => operation.kind === 'subscription' && guarded(() => options?.onEnd?.()) };
       this.#watches.add(watch);
+      void this.#askAhead(operation);
       await this.#user.get('latest');
       this.#watches.start(watch);
     };
@@ -168,8 +177,8 @@ export class DeviceClient {
   readonly sync = (scope: unknown): { evict(): Promise<void> } => {
     const name = checkedName(scope);
     const set = async (isAdded: boolean) => {
-      const { session } = await this.#gate.insist(() => this.#user.onceKnown().then(deviceOf));
-      await session.sync.setScope(name, isAdded);
+      const device = await this.#gate.insist(async () => await (await this.#user.onceKnown()).opening);
+      await device?.session.sync.setScope(name, isAdded);
     };
     // The sync reports its load only once the scope is stored, and the status must not look complete until then.
     const adding = statusOf(this.connection).part();
@@ -182,8 +191,9 @@ export class DeviceClient {
   };
 
   readonly preload = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<void> => {
-    const request = requestOf(document, variables, options);
-    if (request.kind === 'mutation') throw badInput('preload takes queries: pass a mutation to execute');
+    const operation = operationOf(this.#code.loaded, document, variables, options);
+    if (operation.kind === 'mutation') throw badInput('preload takes queries: pass a mutation to execute');
+    const request = operation.request(this.#code.loaded ?? (await this.#code.get()));
     const preloadFor = async (client: UserClient) => {
       const device = await client.opening;
       const parts = await device?.later.unlessEnded();
@@ -198,20 +208,21 @@ export class DeviceClient {
   readonly evict = async (collection: unknown, id: unknown): Promise<boolean> => {
     const client = await this.#user.get();
     const evict = async ({ later, values }: Device) => {
-      await client.mutations.settled();
+      await client.mutationsSettled();
       const parts = await later.get();
       return await parts.evict(collection, id).finally(() => values.saved());
     };
-    return await this.#parts.monitor.requireAnswer(deviceOf(client).then(evict));
+    return await this.#parts.monitor.requireAnswer(client.opened().then(evict));
   };
 
   readonly inspect = async (): Promise<Inspection> => {
     const client = await this.#user.get('latest');
-    const inspect = async ({ session }: Device) => {
+    const inspect = async () => {
+      const { session, queries } = await client.opened();
       const diagnostics = await this.#parts.optional.diagnostics.load();
-      return await diagnostics.inspect(session, [...client.queries.watched]);
+      return await diagnostics.inspect(session, [...queries.watched]);
     };
-    return await this.#parts.monitor.requireAnswer(deviceOf(client).then(inspect));
+    return await this.#parts.monitor.requireAnswer(inspect());
   };
 
   readonly checkUser = async (): Promise<void> => {
@@ -221,26 +232,25 @@ export class DeviceClient {
 
   readonly synced = async (): Promise<void> => {
     const { monitor } = this.#parts;
-    const syncOnce = async ({ opening, mutations }: UserClient) => {
-      const parts = await (await opening)?.later.unlessEnded();
-      return await parts?.syncOnce(() => mutations.settled());
+    const syncOnce = async (client: UserClient) => {
+      await this.#code.get();
+      const parts = await (await client.opening)?.later.unlessEnded();
+      return await parts?.syncOnce(() => client.mutationsSettled());
     };
     let isSynced: boolean | undefined;
     while (!isSynced) isSynced = await monitor.requireAnswer(syncOnce(await this.#user.onceKnown()));
     monitor.report({ kind: 'caughtUp' });
   };
 
-  readonly basedOn = (): string => this.#user.client?.device?.session.seen.basedOn() ?? nothingSeen;
+  readonly basedOn = (): string => {
+    const { client } = this.#user;
+    return client?.device?.session.seen.basedOn() ?? client?.early?.token ?? nothingSeen;
+  };
 
   /** Not public: `tideline/next` puts results on screen that the server has rendered for a user. */
   readonly noteRendered = async (request: ClientRequest, result: Result): Promise<void> => {
-    const { session } = await deviceOf(await this.#user.onceKnown());
-    if (session.user !== result.extensions.renderedFor) return;
-    const answer = new ServerAnswer(result, request);
-    session.seen.noteShown(answer);
-    // On a first visit, the schema comes later. Only it tells the collection of a row that has no global id.
-    await session.until(() => session.shown.engine !== undefined);
-    session.seen.noteShown(answer);
+    const { session, layer } = await (await this.#user.onceKnown()).opened();
+    if (session.user === result.extensions.renderedFor) await layer.noteRendered(session, request, result);
   };
 
   readonly close = (): Promise<void> => this.#close(false).closed;
@@ -249,10 +259,13 @@ export class DeviceClient {
     // An app asks its user before it deletes unsent mutations. The status cannot count those that it could not read.
     const isUnread = !this.#user.isClosing && this.#user.client?.device === undefined;
     if (isUnread && this.#parts.monitor.state.get().kind === 'hanging') throw mayHaveUnsent();
+    // Only a session can stop the other tabs, which would otherwise go on writing to the store.
+    if (this.#code.error) throw this.#code.error;
+    const code = this.#code.require();
     const { closed, stored } = this.#close(true);
     for (const listener of this.#clearListeners.splice(0)) guarded(listener);
     const clear = async () => {
-      await Promise.all([closed, stored]);
+      await Promise.all([code, closed, stored]);
       await this.#gate.unlock();
       const user = this.#user.client?.user;
       if (user !== undefined) await clearUser(this.#gate, user);
@@ -286,24 +299,25 @@ export class DeviceClient {
    * A token may be missing only because the app could not fetch it. So a mutation that fails or finds nothing without
    * a token is kept for the user who was signed in last, who can retry it (V26).
    */
-  async #mutate(request: ClientRequest, options: OperationOptions | undefined): Promise<Result> {
+  async #mutate(operation: Operation, options: OperationOptions | undefined): Promise<Result> {
     const former = this.#user.lastSignedIn;
     let maker: User | undefined;
-    const run = ({ user, mutations }: UserClient) => {
-      maker = user;
-      return mutations.run(request, options);
+    const run = (client: UserClient) => {
+      maker = client.user;
+      return client.mutate(operation, options);
     };
     const result = await this.#user.get().then(run).catch(failure);
     const lackedToken = !isSomebody(maker) && this.connection.hasUsers;
     const mayBeFormer = lackedToken && former === this.#user.lastSignedIn;
-    if (mayBeFormer && !this.#user.isClosing && mayLackToken(request, result))
-      await this.#keep(former, request, result);
+    if (mayBeFormer && !this.#user.isClosing) await this.#keep(former, operation, result);
     return result;
   }
 
-  async #keep(former: User | undefined, request: ClientRequest, result: Result): Promise<void> {
-    const { absence, monitor } = this.#parts;
-    const kept = monitor.unlessHanging(absence.keep(former, request, result).catch(ignore));
+  async #keep(former: User | undefined, operation: Operation, result: Result): Promise<void> {
+    const layer = this.#code.loaded;
+    const request = layer && operation.request(layer);
+    if (request === undefined || !layer?.mayLackToken(request, result)) return;
+    const kept = this.#parts.monitor.unlessHanging(layer.absence.keep(former, request, result).catch(ignore));
     // As one of the calls, it makes `close` wait until the mutation is stored.
     void this.#user.calls.run(() => kept);
     await kept;
@@ -313,9 +327,15 @@ export class DeviceClient {
     client?.device?.later.present?.handBack?.takeFailed();
   }
 
+  async #askAhead({ early }: Operation): Promise<void> {
+    if (early === undefined || !this.#asksAhead) return;
+    await this.connection.presentUser();
+    this.#user.client?.early?.askAhead(early);
+  }
+
   #withFiles<Value>(client: UserClient, work: (files: UserFiles) => Promise<Value>): Promise<Value> {
     const run = async ({ later }: Device) => await work((await later.openFiles()).userFiles);
-    return this.#parts.monitor.requireAnswer(client.device ? run(client.device) : deviceOf(client).then(run));
+    return this.#parts.monitor.requireAnswer(client.device ? run(client.device) : client.opened().then(run));
   }
 
   /** Brings the status, the conflicts, the files and the watches in line with the present user. */
@@ -323,15 +343,14 @@ export class DeviceClient {
     if (this.#user.isClosing) return;
     const { client } = this.#user;
     const device = client?.device;
-    if (this.#watches.queries !== client?.queries) this.#watches.moveTo(undefined);
+    if (this.#watches.client !== client) this.#watches.moveTo(undefined);
     const manifest = device?.session.autoSync && device.session.store.copy.manifest?.manifest;
-    if (manifest) this.#adoptFormerWrites(manifest.collections.map(({ name }) => name));
+    if (manifest) this.#code.loaded?.adoptFormerWrites(manifest.collections.map(({ name }) => name));
     this.conflicts.set(conflictsIn(device?.session.shown));
     this.files.follow(device?.later.files?.userFiles);
     this.#status.follow(device);
     // A listener of the status may have closed the client, or changed the user.
     if (this.#user.isClosing || client !== this.#user.client) return;
-    const isUsable = device !== undefined || this.#parts.monitor.state.get().kind === 'hanging';
-    if (isUsable) this.#watches.moveTo(client?.queries);
+    if (client?.isUsable) this.#watches.moveTo(client);
   }
 }

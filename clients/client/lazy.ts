@@ -8,10 +8,11 @@ import { ChunkLoader } from './session/chunk-loader.ts';
 
 export * from './exports.ts';
 
-// Not in `createClient`: by then the network may be gone, or a deploy may have removed the chunk.
+// Not in `createClient`: by then the network may be gone, or a deploy may have removed the chunks.
+const device = new ChunkLoader(() => import('./session/device-chunk.ts'), 'the stored data and mutations').begin();
 const chunk = new ChunkLoader(() => import('./session/second-chunk.ts')).begin();
 
 /** @throws {RequestError} an option is wrong */
 export function createClient<Collections = AnyCollections>(options: ClientOptions<Collections>): Client<Collections> {
-  return clientOf(options, chunk, downloadedChunks);
+  return clientOf(options, chunk, downloadedChunks, device);
 }

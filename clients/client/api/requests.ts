@@ -6,6 +6,7 @@ import { checkedHeaders } from '../../connection/own-headers.ts';
 import { badInput } from '../../connection/request-error.ts';
 import type { LocalRequest, Variables } from '../../device/engine-types.ts';
 import { checkedFlag } from './checks.ts';
+import { isNode, trustedIdOf } from './documents.ts';
 import type { Result, WatchOptions } from './types.ts';
 
 export interface RequestBody {
@@ -61,8 +62,6 @@ export function documentOf(text: string): DocumentNode {
 
 const printed = memoized((document: DocumentNode) => print(document));
 
-const isNode = (document: unknown): document is DocumentNode => Array.isArray(Object(document).definitions);
-
 /** Stands for a file until it has an id. The server refuses this text, whereas a null could drop the file silently. */
 const unstoredFile = 'a file that the device has not stored';
 
@@ -89,15 +88,13 @@ export function requestOf(
     return unstoredFile;
   };
   const variables = jsonFieldsOf(Object(values), ['variables'], files && kind === 'mutation' ? onFile : undefined);
-  const { __meta__, documentId } = Object(given);
-  const trusted = options.documentId ?? __meta__?.hash ?? documentId ?? true;
   return {
     kind,
     document,
     operationName,
     variables,
     fileVariables,
-    body: { query, operationName, variables, extensions: { trusted } },
+    body: { query, operationName, variables, extensions: { trusted: trustedIdOf(given, options) } },
     isFresh: options.fresh === true,
     headers: checkedHeaders(options.headers),
     allowsPartial: checkedFlag('partial', options.partial),

@@ -1,42 +1,53 @@
 /** The app's watches. They outlast a change of the user, and then run again for the next one. */
-import { resultFrom } from '../api/results.ts';
-import { cleared } from '../users/session-errors.ts';
-import type { Queries } from '../watches/queries.ts';
 
-export type Watch = Parameters<Queries['watch']>[0];
+import type { Operation } from '../api/operations.ts';
+import { resultFrom } from '../api/results.ts';
+import type { Result } from '../api/types.ts';
+import { cleared } from '../users/session-errors.ts';
+
+export interface AppWatch {
+  readonly operation: Operation;
+  next(result: Result): void;
+  /** The server has ended a subscription. */
+  ended(): void;
+}
+
+interface Watcher {
+  watch(watch: AppWatch, signal: AbortSignal): void;
+}
 
 export class AppWatches {
   /** Each watch, with what ends its present run. */
-  readonly #runs = new Map<Watch, AbortController | undefined>();
-  #queries: Queries | undefined;
+  readonly #runs = new Map<AppWatch, AbortController | undefined>();
+  #client: Watcher | undefined;
 
-  /** Those with which the watches run now. */
-  get queries(): Queries | undefined {
-    return this.#queries;
+  /** The client with which the watches run now. */
+  get client(): Watcher | undefined {
+    return this.#client;
   }
 
   /** The watch runs from the next call of `start` on. */
-  add(watch: Watch): void {
+  add(watch: AppWatch): void {
     this.#runs.set(watch, undefined);
   }
 
-  remove(watch: Watch): void {
+  remove(watch: AppWatch): void {
     this.#runs.get(watch)?.abort();
     this.#runs.delete(watch);
   }
 
-  start(watch: Watch): void {
+  start(watch: AppWatch): void {
     const isWaiting = this.#runs.has(watch) && this.#runs.get(watch) === undefined;
-    if (this.#queries === undefined || !isWaiting) return;
+    if (this.#client === undefined || !isWaiting) return;
     const ended = new AbortController();
     this.#runs.set(watch, ended);
-    this.#queries.watch(watch, ended.signal);
+    this.#client.watch(watch, ended.signal);
   }
 
-  /** Ends all runs, and starts them with other queries. @param queries undefined while nobody's can answer */
-  moveTo(queries: Queries | undefined): void {
-    if (queries === this.#queries) return;
-    this.#queries = queries;
+  /** Ends all runs, and starts them with another client. @param client undefined while nobody's can answer */
+  moveTo(client: Watcher | undefined): void {
+    if (client === this.#client) return;
+    this.#client = client;
     for (const [watch, ended] of this.#runs) {
       ended?.abort();
       this.#runs.set(watch, undefined);

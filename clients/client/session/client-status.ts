@@ -7,7 +7,7 @@ import { type Store, WritableStore } from '../../connection/store.ts';
 import type { ClientStatus, RefusedOperation } from '../api/types.ts';
 import { noLostRows } from '../lost/no-lost-rows.ts';
 import { errorOf, type StorageState } from '../storage/transitions.ts';
-import type { Device } from './user-client.ts';
+import type { Device } from './user-device.ts';
 
 const nothingUnsent: ClientStatus['unsent'] = [];
 

@@ -12,7 +12,10 @@ import { errorOf } from '../storage/transitions.ts';
 import { onlyUserOf } from '../storage/user-storage.ts';
 import { likelyUser } from '../users/likely-user.ts';
 import { cleared, closed, unknownUser } from '../users/session-errors.ts';
-import { type ClientParts, UserClient } from './user-client.ts';
+import type { ClientParts } from './client-parts.ts';
+import type { DeviceLayer } from './device-chunk.ts';
+import type { DeviceCode } from './device-code.ts';
+import { UserClient } from './user-client.ts';
 
 /** A read begins anew only so often, because a faulty `accessToken` may name another user at each call. */
 const mostReads = 3;
@@ -34,6 +37,7 @@ export class PresentUser {
   /** Keeps calls in their order while they learn who is signed in. `close` waits for it. */
   readonly calls = new Lock();
   readonly #parts: ClientParts;
+  readonly #code: DeviceCode<DeviceLayer>;
   readonly #gate: StorageGate;
   readonly #listener: PresentUserListener;
   readonly #phase = new WritableStore<'awaitingUser' | 'running' | 'closing'>('awaitingUser');
@@ -42,8 +46,9 @@ export class PresentUser {
   /** Resolves once all former sessions have closed, or were ended because the storage hung. */
   #formerEnded: Promise<void> = Promise.resolve();
 
-  constructor(parts: ClientParts, gate: StorageGate, listener: PresentUserListener) {
+  constructor(parts: ClientParts, code: DeviceCode<DeviceLayer>, gate: StorageGate, listener: PresentUserListener) {
     this.#parts = parts;
+    this.#code = code;
     this.#gate = gate;
     this.#listener = listener;
   }
@@ -125,7 +130,10 @@ export class PresentUser {
   close(isCleared: boolean): { readonly ended: Promise<void>; readonly stored: Promise<void> } {
     this.#phase.set('closing');
     this.#gate.end();
-    const stored = this.calls.settled().then(async () => await (this.client?.close(isCleared) ?? this.#formerEnded));
+    const stored = this.calls.settled().then(async () => {
+      await this.#code.end();
+      await (this.client?.close(isCleared) ?? this.#formerEnded);
+    });
     const ended = this.#parts.monitor.unlessHanging(stored).then(() => {
       this.client?.end();
       this.#linkEnded.abort();
@@ -185,7 +193,7 @@ export class PresentUser {
 
   #newClient(user: User): UserClient {
     const isPresent = () => this.client === client;
-    const client: UserClient = new UserClient(this.#parts, {
+    const client: UserClient = new UserClient(this.#parts, this.#code, {
       user,
       lastSignedIn: this.lastSignedIn,
       signal: this.#linkEnded.signal,

@@ -1,175 +1,182 @@
 /**
- * The client of one user. Its queries and mutations start on the online link, and get the device on top of that once
- * the user's session has opened.
+ * The client of one user. It starts with the online link, and gets the device on top of that once the engine's code has
+ * loaded. Until the device's session has opened, the server may answer queries early, and all other calls wait.
  */
-import type { Connection } from '../../connection/connection.ts';
-import { nobody, type User } from '../../connection/users.ts';
-import type { FileSettings } from '../../files/user-files.ts';
-import type { DeviceStorage } from '../../storage/storage.ts';
-import type { OptionalChunks } from '../chunks/optional-chunks.ts';
-import { whileDialing } from '../link/early-socket.ts';
+import { ignore } from '../../../common/ignore.ts';
+import { Lock } from '../../connection/lock.ts';
+import type { User } from '../../connection/users.ts';
+import type { Operation } from '../api/operations.ts';
+import { failure } from '../api/results.ts';
+import type { OperationOptions, Result } from '../api/types.ts';
+import { type EarlyAnswer, EarlyAnswers } from '../link/early-answers.ts';
 import { OnlineLink } from '../link/online-link.ts';
-import { Mutations } from '../mutations/mutations.ts';
-import type { AppResolvers } from '../rows/app-resolvers.ts';
-import type { StorageMonitor } from '../storage/storage-monitor.ts';
-import { deviceNameOf } from '../storage/user-storage.ts';
-import type { Absence } from '../users/absence.ts';
-import { Queries } from '../watches/queries.ts';
-import { Warnings } from '../watches/warnings.ts';
-import type { ChunkLoader } from './chunk-loader.ts';
-import { LaterParts } from './later-parts.ts';
-import type { CheckedOptions } from './options.ts';
-import { Session } from './session.ts';
-import { SessionValues } from './session-values.ts';
-
-/** What the users of one client share. */
-export interface ClientParts {
-  readonly connection: Connection;
-  readonly storage: DeviceStorage;
-  readonly monitor: StorageMonitor;
-  readonly chunk: ChunkLoader;
-  readonly optional: OptionalChunks;
-  readonly options: CheckedOptions;
-  readonly resolvers: AppResolvers;
-  readonly absence: Absence;
-  readonly fileSettings: FileSettings;
-  /** Is called after a mutation that only the server has run, which may have signed somebody in or out. */
-  serverRan(): void;
-}
-
-export interface UserClientOptions {
-  readonly user: User;
-  readonly lastSignedIn: User | undefined;
-  /** Ends the link. */
-  readonly signal: AbortSignal;
-  /** Resolves once the former session has closed. */
-  readonly after: Promise<void>;
-  /** Is called when the session has opened, and whenever its store may have changed. */
-  changed(): void;
-  /** @see SessionOptions */
-  cleared(): void;
-  /** @see SessionOptions */
-  misnamed(): void;
-}
-
-export interface Device {
-  readonly session: Session;
-  readonly values: SessionValues;
-  readonly later: LaterParts;
-}
+import { closed } from '../users/session-errors.ts';
+import type { AppWatch } from './app-watches.ts';
+import type { ClientParts, UserClientOptions } from './client-parts.ts';
+import type { DeviceLayer } from './device-chunk.ts';
+import type { DeviceCode } from './device-code.ts';
+import type { Device, UserDevice } from './user-device.ts';
 
 export class UserClient {
   readonly user: User;
-  readonly queries: Queries;
-  readonly mutations: Mutations;
-  /** Resolves with undefined if the client was closed while the storage hung. */
+  /** Resolves with undefined if the client was closed while the storage hung, or before the code had loaded. */
   readonly opening: Promise<Device | undefined>;
-  /** Undefined until the session has opened. */
-  device: Device | undefined;
+  /** Is set until the session has opened, if this client has begun without the engine's code. */
+  early: EarlyAnswers | undefined;
   readonly #parts: ClientParts;
+  readonly #code: DeviceCode<DeviceLayer>;
   readonly #options: UserClientOptions;
   readonly #link: OnlineLink;
-  /** Is set as soon as the session exists, so that it can be ended while it opens. */
-  #session: Session | undefined;
-  /** `leaving`: another user has come, or the client is closing. */
+  /** Keeps mutations in their order while they wait for the device. */
+  readonly #waitingMutations = new Lock();
+  /** Undefined until the code has loaded. */
+  #userDevice: UserDevice | undefined;
   #phase: 'present' | 'leaving' | 'ended' = 'present';
 
-  constructor(parts: ClientParts, options: UserClientOptions) {
-    const { connection, monitor, serverRan } = parts;
+  constructor(parts: ClientParts, code: DeviceCode<DeviceLayer>, options: UserClientOptions) {
+    const { connection, storage, monitor } = parts;
     const link = new OnlineLink(connection, options.user, monitor.state, options.signal);
-    const shared = { link, storage: monitor.state, log: parts.options.log, defaults: parts.options };
     this.user = options.user;
     this.#parts = parts;
+    this.#code = code;
     this.#options = options;
     this.#link = link;
-    this.queries = new Queries(shared);
-    this.mutations = new Mutations({
-      ...shared,
-      serverRan,
-      uploadFromMemory: async (files) => await (await parts.optional.files.load()).uploadFromMemory(link, files),
-    });
-    this.opening = options.after.then(() => whileDialing(link, this.#open()));
+    if (code.loaded === undefined && parts.answersEarly)
+      this.early = new EarlyAnswers({ link, storage, monitor, code });
+    this.opening = code.loaded ? this.#open(code.loaded) : code.arrival().then((layer) => layer && this.#open(layer));
   }
 
-  /** Resolves once operations can run: on the device, or without it while the storage hangs. */
+  /** Undefined until the session has opened. */
+  get device(): Device | undefined {
+    return this.#userDevice?.device;
+  }
+
+  /** Whether operations may begin. Those that begin without the engine's code wait for the device themselves. */
+  get isUsable(): boolean {
+    return this.#isReady || this.early !== undefined || this.#code.loaded === undefined;
+  }
+
+  /** Whether operations can run: on the device, or without it while the storage hangs. */
+  get #isReady(): boolean {
+    const isHanging = this.#parts.monitor.state.get().kind === 'hanging';
+    return this.device !== undefined || (isHanging && this.#userDevice !== undefined);
+  }
+
+  /** @see isUsable */
   async usable(): Promise<void> {
-    if (this.device === undefined) await this.#parts.monitor.unlessHanging(this.opening);
+    if (!this.isUsable) await this.#parts.monitor.unlessHanging(this.opening);
+  }
+
+  /** Waits for the session, also while the storage hangs. @throws {RequestError} it has no code, or will never open */
+  async opened(): Promise<Device & Pick<UserDevice, 'queries'> & { readonly layer: DeviceLayer }> {
+    const layer = await this.#code.get();
+    const device = await this.opening;
+    if (device === undefined || this.#userDevice === undefined) throw closed();
+    return { ...device, queries: this.#userDevice.queries, layer };
+  }
+
+  /** @throws {RequestError} @throws {GraphQLError} */
+  async query(operation: Operation): Promise<Result> {
+    const answer = this.early && (await this.early.answer(operation));
+    if (answer) return answer.result;
+    const layer = await this.#code.get();
+    const { queries } = await this.#ready();
+    await this.mutationsSettled();
+    return await queries.run(operation.request(layer));
+  }
+
+  /** @throws {RequestError} @throws {GraphQLError} */
+  async mutate(operation: Operation, options: OperationOptions | undefined): Promise<Result> {
+    const code = this.#code.require();
+    code.catch(ignore);
+    this.early?.mutationCalled();
+    const { result } = await this.#waitingMutations.run(async () => {
+      const request = operation.request(await code);
+      const { mutations } = await this.#ready();
+      // The next mutation must not wait for this result.
+      return { result: mutations.run(request, options) };
+    });
+    return await result;
+  }
+
+  /** Resolves once each mutation so far shows on the device, or has taken another way. */
+  async mutationsSettled(): Promise<void> {
+    await this.#waitingMutations.settled();
+    await this.#userDevice?.mutations.settled();
+  }
+
+  watch(watch: AppWatch, signal: AbortSignal): void {
+    if (this.#isReady) this.#watchOnDevice(watch, signal);
+    else void this.#watchEarly(watch, signal);
   }
 
   /** Takes the session out of the client's status at once, although it may take a while to close. */
   leave(): void {
     this.#phase = 'leaving';
-    this.#session?.status.close();
+    this.#userDevice?.leave();
   }
 
   /** Resolves once all is stored. @param isCleared whether the other tabs must stop too */
   async close(isCleared: boolean): Promise<void> {
-    const device = await this.opening;
-    if (device === undefined) return;
-    await this.mutations.settled();
-    if (!isCleared) await device.values.saved();
-    await device.session.close(isCleared);
-    await device.later.present?.handBack?.settled();
-    await device.later.files?.userFiles.closed();
+    await this.opening;
+    await this.#waitingMutations.settled();
+    await this.#userDevice?.close(isCleared);
   }
 
   /** For a storage that hangs. It loses no mutation that was reported as queued, because those are stored. */
   end(): void {
     this.#phase = 'ended';
-    this.#session?.end();
+    this.#userDevice?.end();
   }
 
-  async #open(): Promise<Device | undefined> {
-    const { connection, storage, absence, monitor } = this.#parts;
-    const { lastSignedIn } = this.#options;
-    const lacksToken = this.user === nobody && connection.hasUsers;
-    const formerUser = lacksToken ? await absence.begin(lastSignedIn).catch(() => lastSignedIn) : undefined;
-    const name = await deviceNameOf(storage, this.user);
-    if (this.#phase === 'ended') return undefined;
-    const { warnings, ...device } = this.#wire(name, formerUser);
-    const { session, values, later } = device;
-    this.#session = session;
-    await values.open(session.open(() => later.open()));
-    if (session.signal.aborted) return undefined;
-    // The state comes first, so that running watches know whether the stored rows are outdated.
-    if (this.#phase === 'present') monitor.report({ kind: 'sessionOpened' });
-    this.mutations.attach({ session, later, formerUser, warnings });
-    this.queries.attach({ session, kept: values.kept, warnings });
-    this.device = device;
-    this.#options.changed();
-    return device;
+  #open(layer: DeviceLayer): Promise<Device | undefined> {
+    const changed = () => {
+      if (userDevice.device) this.#endEarlyAnswers(layer, userDevice);
+      this.#options.changed();
+    };
+    const userDevice = layer.open(this.#link, { ...this.#options, changed });
+    this.#userDevice = userDevice;
+    // The user may have left while the code was loading.
+    if (this.#phase === 'leaving') userDevice.leave();
+    if (this.#phase === 'ended') userDevice.end();
+    return userDevice.opening;
   }
 
-  #wire(name: string, formerUser: User | undefined): Device & { readonly warnings: Warnings } {
-    const { storage, monitor, chunk, optional, options, resolvers, absence, fileSettings } = this.#parts;
-    const session = new Session({
-      ...options,
-      link: this.#link,
-      storage,
-      storageState: monitor.state,
-      device: name,
-      resolvers,
-      reportStorage: (event) => this.#phase === 'present' && monitor.report(event),
-      misnamed: this.#options.misnamed,
-      cleared: this.#options.cleared,
-      rowsChanged: (changes) => {
-        values.kept?.rowsChanged(changes);
-        later.files?.rowsChanged(changes);
-      },
-      stored: () => {
-        warnings.checkScopes();
-        values.wake();
-        later.followManifest();
-        this.#options.changed();
-      },
-    });
-    const warnings = new Warnings(session, optional.diagnostics);
-    const values: SessionValues = new SessionValues(session, storage, name, {
-      mounted: this.queries.watched,
-      unstorable: (request) => warnings.unstorable(request),
-    });
-    const partsOptions = { storage, device: name, fileSettings, absence, formerUser, keptValues: values.kept };
-    const later: LaterParts = new LaterParts(session, chunk, { ...partsOptions, optional });
-    return { session, values, later, warnings };
+  #endEarlyAnswers(layer: DeviceLayer, { queries }: UserDevice): void {
+    this.early?.handOver(({ operation, served }) => queries.noteRead(operation.request(layer), served));
+    this.early = undefined;
+  }
+
+  /** Waits through failures of the code, until operations can run. @throws {RequestError} the client is closed */
+  async #ready(): Promise<UserDevice> {
+    if (!this.#isReady) {
+      await this.#code.arrival();
+      await this.#parts.monitor.unlessHanging(this.opening);
+    }
+    if (this.#userDevice === undefined) throw closed();
+    return this.#userDevice;
+  }
+
+  async #watchEarly(watch: AppWatch, signal: AbortSignal): Promise<void> {
+    const { connection } = this.#link;
+    const show = (result: Result) => signal.aborted || watch.next(result);
+    const answer = await this.early?.answer(watch.operation);
+    // If the user has changed meanwhile, this check stops the watch (V25).
+    if (answer && connection.glance() !== 'same') await connection.presentUser();
+    if (answer) show(answer.result);
+    else await this.#code.get().catch((error: unknown) => show(failure(error)));
+    await this.#ready().catch(ignore);
+    if (!signal.aborted) this.#watchOnDevice(watch, signal, answer);
+  }
+
+  /** @param first is on screen already */
+  #watchOnDevice({ operation, next, ended }: AppWatch, signal: AbortSignal, first?: EarlyAnswer): void {
+    const layer = this.#code.loaded;
+    if (layer === undefined) return;
+    try {
+      this.#userDevice?.queries.watch({ request: operation.request(layer), next, ended }, signal, first?.served);
+    } catch (error) {
+      next(failure(error));
+    }
   }
 }

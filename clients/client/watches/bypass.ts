@@ -4,7 +4,8 @@
  *
  *   usable ── storageBypassed ──▶ bypassed ── storageRestored ──▶ recovering ── deviceCaughtUp ──▶ usable
  */
-import { tokenIn } from '../api/results.ts';
+import type { ServerAnswer } from '../../device/values/server-answer.ts';
+import { resultFrom, tokenIn } from '../api/results.ts';
 import { step } from '../machines/machine.ts';
 import { isBehind } from '../seen/token-order.ts';
 import { showServerAnswer } from './query-results.ts';
@@ -20,6 +21,7 @@ import {
   type RunCause,
   resultOn,
   runOnDevice,
+  type Screen,
   type WatchState,
   type WatchStep,
 } from './states.ts';
@@ -40,6 +42,15 @@ export function bypass(former: WatchState, context: Context): WatchStep {
   if (answer === undefined || !isLive(state)) return fallBackOnDevice(state);
   const live = enter({ ...state, device: { kind: 'off' } }, { kind: 'live', answer });
   return context.policy.isSubscription ? step(live) : showServerAnswer(live, answer, context);
+}
+
+/** The app has this answer, which no subscription keeps up to date yet. The device's rows may be older. */
+export function continueFrom(state: WatchState, answer: ServerAnswer): WatchStep {
+  if (state.kind !== 'starting' || state.device.kind !== 'off') return step(state);
+  const screen: Screen = { kind: 'shown', result: resultFrom('server', answer.result), holes: [], answer };
+  return step(enter({ ...state, screen, storage: 'bypassed' }, { kind: 'reconnecting', answer }), {
+    kind: 'askServer',
+  });
 }
 
 /** Lets the device stand in if the server cannot answer. */
@@ -90,7 +101,7 @@ export function finishRecovery(state: WatchState, event: EventOf<'deviceCaughtUp
   return hasDeviceReached(state, context) ? resume(state, 'start') : recover(state);
 }
 
-function resume(bypassed: WatchState, cause: RunCause): WatchStep {
+export function resume(bypassed: WatchState, cause: RunCause): WatchStep {
   const state: WatchState = { ...bypassed, storage: 'usable' };
   // A stand-in that equalled the server's result was not shown, so the app has yet to learn who answers.
   const isShown = state.device.kind === 'covers' && resultOn(state.screen)?.extensions.source === 'device';

@@ -1,5 +1,6 @@
 /** The queries and watches of one user. They work on the online link alone, until the user's session is attached. */
 import type { Store } from '../../connection/store.ts';
+import { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { Log, Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
@@ -58,7 +59,18 @@ export class Queries implements Sources {
     return (this.link.beforeQuery?.(own).then(run) ?? run()).finally(() => this.#release(own));
   }
 
-  watch(watch: Watch, signal: AbortSignal): void {
+  /** Does for an answer that the app got before the session had opened what `run` does for any other. */
+  noteRead(request: ClientRequest, result: Result): void {
+    const answer = new ServerAnswer(result, request);
+    this.#use(request);
+    this.device?.kept?.take(request, answer);
+    this.device?.session.seen.noteShown(answer);
+    this.device?.warnings.serverAsked(request, result);
+    this.#release(request);
+  }
+
+  /** @param first an answer of the server that the app has had before the engine was there */
+  watch(watch: Watch, signal: AbortSignal, first?: Result): void {
     const { request } = watch;
     const { defaults, log } = this.#options;
     this.#use(request);
@@ -72,7 +84,8 @@ export class Queries implements Sources {
     });
     const running = new RunningWatch(this, watch, policyOf(request, defaults), log, signal);
     this.#running.add(running);
-    running.start();
+    if (first) running.continueFrom(new ServerAnswer(first, request));
+    else running.start();
   }
 
   #use(request: ClientRequest): void {

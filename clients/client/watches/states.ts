@@ -79,6 +79,8 @@ export type ServerEvent =
 export type WatchEvent =
   | ServerEvent
   | { readonly kind: 'started' }
+  /** Takes the place of `started` if the app has had this answer before the engine was there. */
+  | { readonly kind: 'continued'; readonly answer: ServerAnswer }
   | { readonly kind: 'deviceAnswered'; readonly result: FormattedExecutionResult; readonly cause: Cause }
   | ({ readonly kind: 'deviceLacks'; readonly cause: Cause } & Lack)
   | { readonly kind: 'deviceScanning' }
@@ -93,6 +95,7 @@ export type WatchEvent =
   | { readonly kind: 'storageRestored' }
   /** `isExact`: the server has sent all its results up to the device's version, and no write is pending. */
   | { readonly kind: 'deviceCaughtUp'; readonly token: string; readonly isExact: boolean }
+  | { readonly kind: 'userWrote' }
   | { readonly kind: 'stop' };
 
 export type EventOf<Kind extends WatchEvent['kind']> = Extract<WatchEvent, { readonly kind: Kind }>;
@@ -189,6 +192,7 @@ export const needsTask = {
   hold: ({ holdsNewHole }) => holdsNewHole,
   catchUp: ({ screen }) => screen.kind === 'held',
   recovery: ({ storage }) => storage === 'recovering',
+  firstWrite: ({ storage }) => storage === 'recovering',
 } satisfies Record<string, (state: WatchState) => boolean>;
 
 export type Task = keyof typeof needsTask;

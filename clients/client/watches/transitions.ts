@@ -25,7 +25,16 @@
  */
 import { resultFrom } from '../api/results.ts';
 import { step } from '../machines/machine.ts';
-import { awaitsServer, bypass, fallBackOnDevice, finishRecovery, mayDeviceStandIn, recover } from './bypass.ts';
+import {
+  awaitsServer,
+  bypass,
+  continueFrom,
+  fallBackOnDevice,
+  finishRecovery,
+  mayDeviceStandIn,
+  recover,
+  resume,
+} from './bypass.ts';
 import { chooseResult, endHold, showServerAnswer } from './query-results.ts';
 import { releaseHeld, show, showIfChanged } from './screen.ts';
 import {
@@ -56,6 +65,8 @@ export function transition(state: WatchState, event: WatchEvent, context: Contex
   switch (event.kind) {
     case 'started':
       return start(state);
+    case 'continued':
+      return continueFrom(state, event.answer);
     case 'deviceAnswered':
     case 'deviceLacks':
     case 'deviceScanning':
@@ -84,6 +95,8 @@ export function transition(state: WatchState, event: WatchEvent, context: Contex
       return state.storage === 'bypassed' ? recover(state) : step(state);
     case 'deviceCaughtUp':
       return finishRecovery(state, event, context);
+    case 'userWrote':
+      return state.storage === 'recovering' ? resume(state, 'start') : step(state);
     case 'stop':
       return step(enter(initialState(false), { kind: 'stopped' }));
   }

@@ -4,6 +4,7 @@ import { sleep } from '../../connection/retry-after.ts';
 import { sameJson } from '../../device/results.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { type ClientRequest, identifying } from '../api/requests.ts';
+import { tokenIn } from '../api/results.ts';
 import type { Log, Result } from '../api/types.ts';
 import { ServerWatch } from '../link/server-watch.ts';
 import { Machine } from '../machines/machine.ts';
@@ -40,6 +41,9 @@ export interface Watch {
 /** A result with a new hole shows after this time, if the server is gone or has yet to get the user's writes. */
 const holdMilliseconds = 3_000;
 
+const laterOf = (token: string | undefined, other: string | undefined): string | undefined =>
+  token === undefined || isBehind(token, other) ? other : token;
+
 export class RunningWatch {
   readonly #sources: Sources;
   readonly #watch: Watch;
@@ -49,6 +53,8 @@ export class RunningWatch {
   readonly #copyOf = copier();
   /** This watch's entry in `seen.liveAnswers`. */
   #liveAnswer: ServerAnswer | undefined;
+  /** The token of an early answer. The replica that takes the watch over must have reached it. */
+  #earlyToken: string | undefined;
 
   /** @param signal stops the watch */
   constructor(sources: Sources, watch: Watch, policy: Policy, log: Log | undefined, signal: AbortSignal) {
@@ -70,6 +76,22 @@ export class RunningWatch {
 
   start(): void {
     this.#send({ kind: 'started' });
+  }
+
+  /**
+   * Starts a watch whose app has had an early answer. The server goes on answering until the device has caught up with
+   * that answer, or until the user writes, because only the device can show a write at once.
+   */
+  continueFrom(answer: ServerAnswer): void {
+    const { link, device } = this.#sources;
+    this.#earlyToken = tokenIn(answer.result);
+    this.#send({ kind: 'continued', answer });
+    this.sourcesChanged();
+    if (device === undefined || this.#machine.state.storage !== 'recovering') return;
+    const hasWritten = () => device.session.shown.operationCount > 0;
+    void this.#wait('firstWrite', async (signal) =>
+      (await link.until(hasWritten, signal)) ? { kind: 'userWrote' } : undefined,
+    );
   }
 
   /** The storage's state has changed, or the session has opened. */
@@ -240,7 +262,7 @@ export class RunningWatch {
       },
       interrupted: () => this.#send({ kind: 'serverInterrupted' }),
       ended: () => this.#send({ kind: 'serverEnded' }),
-      raiseToken: (token) => this.#raiseToken(token),
+      raiseToken: (token) => this.#raiseToken(laterOf(token, this.#earlyToken)),
     });
     signal.addEventListener('abort', () => atServer.stop());
     if (signal.aborted) atServer.stop();
@@ -251,7 +273,7 @@ export class RunningWatch {
     const { storage, screen } = this.#machine.state;
     const shownUpTo = this.#sources.device?.session.seen.lastContact;
     if (storage === 'usable' || screen.kind === 'empty' || !shownUpTo) return token;
-    return token === undefined || isBehind(token, shownUpTo) ? shownUpTo : token;
+    return laterOf(token, shownUpTo);
   }
 
   #serverAnswered(answer: ServerAnswer, isUserCertain: boolean): void {

@@ -6,6 +6,7 @@ import * as sitesChunk from '../../../../clients/client/chunks/sites-chunk.ts';
 import { memoryStorage } from '../../../../clients/client/client.ts';
 import { clientOf } from '../../../../clients/client/create-client.ts';
 import { ChunkLoader } from '../../../../clients/client/session/chunk-loader.ts';
+import * as deviceChunk from '../../../../clients/client/session/device-chunk.ts';
 import * as secondChunk from '../../../../clients/client/session/second-chunk.ts';
 import { Connection } from '../../../../clients/connection/connection.ts';
 import { openWorld, pass } from '../../../world/present.ts';
@@ -15,8 +16,10 @@ beforeEach(openWorld);
 
 const item = '{ order(id: "own") { item } }';
 
+const engine = { loaded: deviceChunk, load: async () => deviceChunk };
+
 const lazyClient = (options: ClientOptions, loadSites: () => Promise<typeof sitesChunk>) =>
-  clientOf(options, new ChunkLoader(async () => secondChunk).begin(), { ...bundledChunks, sites: loadSites });
+  clientOf(options, new ChunkLoader(async () => secondChunk).begin(), { ...bundledChunks, sites: loadSites }, engine);
 
 it('V182: a client with one address does not load the chunk', async () => {
   const { device, atSpoke = '' } = await (await openShop()).openTill('ann');

@@ -1,0 +1,140 @@
+/**
+ * Lets the server answer a user's queries before the device can: while the engine's code is on its way to a user who
+ * has no store here, and for any user while that code does not load (V191).
+ *
+ * Only the engine can show unsent mutations in a result. So an answer counts only if, once it has arrived, the storage
+ * has none of them, and this tab has run none.
+ */
+import { identityKey } from '../../../common/identity-key.ts';
+import { ignore } from '../../../common/ignore.ts';
+import { autoSyncLimits } from '../../../common/limits/devices.ts';
+import { memoized } from '../../../common/memoized.ts';
+import { nobody } from '../../connection/users.ts';
+import { storedWritesOf } from '../../outbox/stored-writes.ts';
+import type { DeviceStorage } from '../../storage/storage.ts';
+import type { EarlyQuery, Operation } from '../api/operations.ts';
+import { tokenIn } from '../api/results.ts';
+import type { Result } from '../api/types.ts';
+import type { DeviceCode } from '../session/device-code.ts';
+import type { StorageMonitor } from '../storage/storage-monitor.ts';
+import { devicePrefix, partOf } from '../storage/user-storage.ts';
+import type { OnlineLink } from './online-link.ts';
+import { askServer } from './server-operations.ts';
+
+export interface EarlyAnswer {
+  readonly operation: Operation;
+  /** As the server has sent it, with the identity of each document. */
+  readonly served: Result;
+  /** A copy for the app. */
+  readonly result: Result;
+}
+
+export interface EarlyAnswersOptions {
+  readonly link: OnlineLink;
+  readonly storage: DeviceStorage;
+  readonly monitor: Pick<StorageMonitor, 'unlessHanging'>;
+  readonly code: Pick<DeviceCode<unknown>, 'get' | 'loaded' | 'error'>;
+}
+
+type Read = Omit<EarlyAnswer, 'result'>;
+
+/** Copies data without the identities. A leaf may hold any JSON, which is copied whole. */
+function withoutIdentities(value: unknown, objectKeys: ReadonlySet<string>): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item) => withoutIdentities(item, objectKeys));
+  const copyOf = (key: string, member: unknown) => {
+    if (typeof member !== 'object') return member;
+    return objectKeys.has(key) ? withoutIdentities(member, objectKeys) : JSON.parse(JSON.stringify(member));
+  };
+  const members = Object.entries(value).filter(([key]) => key !== identityKey);
+  return Object.fromEntries(members.map(([key, member]) => [key, copyOf(key, member)]));
+}
+
+export class EarlyAnswers {
+  readonly #options: EarlyAnswersOptions;
+  /** Whether this user has never had a session on this device. It is false if the storage cannot tell. */
+  readonly #isNewUser: Promise<boolean>;
+  /** By its request, the last answer to each query, oldest first. It keeps as many as `autoSync` does by default. */
+  readonly #reads = new Map<string, Read>();
+  /** Sends each call of a query once. */
+  readonly #ask = memoized(({ body, headers }: EarlyQuery) => askServer(this.#options.link, body, headers));
+  /** The mutations that were called in this tab, but for those that have failed for lack of the engine. */
+  #mutations = 0;
+  #device: ((read: Read) => void) | undefined;
+
+  constructor(options: EarlyAnswersOptions) {
+    const { link, storage } = options;
+    const key = devicePrefix + link.user;
+    this.#options = options;
+    this.#isNewUser = this.#isProven(storage.read(key).then((found) => !found.has(key)));
+  }
+
+  /** The causality token of the oldest answer. The user has seen each row on screen at least up to it. */
+  get token(): string | undefined {
+    const [oldest] = this.#reads.values();
+    return oldest && tokenIn(oldest.served);
+  }
+
+  /** Sends a query before the storage has said whether that is of use. `answer` takes the answer over. */
+  askAhead(query: EarlyQuery): void {
+    void this.#ask(query);
+  }
+
+  /** Later queries must show this mutation, so they wait for the device. */
+  mutationCalled(): void {
+    this.#mutations += 1;
+    this.#options.code.get().catch(() => {
+      this.#mutations -= 1;
+    });
+  }
+
+  /** @returns undefined if the device must answer */
+  async answer(operation: Operation): Promise<EarlyAnswer | undefined> {
+    const query = operation.early;
+    if (query === undefined || (this.#mutations > 0 && !(await this.#lacksCode()))) return undefined;
+    if (!(await this.#isNewUser) && !(await this.#lacksCode())) return undefined;
+    const served = await this.#ask(query);
+    // A watch treats each kind of refusal in its own way, so a refusal is left to the engine if that comes.
+    if (served === undefined || (!served.data && !(await this.#lacksCode()))) return undefined;
+    if (!(await this.#hasNothingUnsent())) return undefined;
+    if (!served.data) return { operation, served, result: served };
+    if (this.#device) this.#device({ operation, served });
+    else this.#keep(JSON.stringify(query.body), { operation, served });
+    return { operation, served, result: { ...served, data: Object(withoutIdentities(served.data, query.objectKeys)) } };
+  }
+
+  /** Tells the device what the app has read so far, and of each answer that is still on its way. */
+  handOver(device: (read: Read) => void): void {
+    this.#device = device;
+    for (const read of this.#reads.values()) device(read);
+    this.#reads.clear();
+  }
+
+  /** Waits for the first attempt to load the code. */
+  async #lacksCode(): Promise<boolean> {
+    const { code } = this.#options;
+    await code.get().catch(ignore);
+    return code.error !== undefined;
+  }
+
+  /** A mutation that was made without a token may be this user's, so those count too. */
+  async #hasNothingUnsent(): Promise<boolean> {
+    const { link, storage, code } = this.#options;
+    const stores = [...new Set([link.user, nobody])].map((user) => storedWritesOf(partOf(storage, user)));
+    const areRefused = Promise.all(stores).then((writes) => writes.flat().every(({ state }) => state === 'refused'));
+    if (!(await this.#isProven(areRefused))) return false;
+    // With the engine, a mutation may have run, and have left the storage again.
+    return this.#mutations === 0 || code.loaded === undefined;
+  }
+
+  async #isProven(look: Promise<boolean>): Promise<boolean> {
+    return (await this.#options.monitor.unlessHanging(look.catch(() => false))) ?? false;
+  }
+
+  #keep(key: string, read: Read): void {
+    this.#reads.delete(key);
+    this.#reads.set(key, read);
+    const [oldest = key] = this.#reads.keys();
+    if (this.#reads.size > autoSyncLimits.queries) this.#reads.delete(oldest);
+  }
+}
