@@ -4,6 +4,7 @@ import type { DeviceStorage } from '../../clients/storage/storage.ts';
 import type { Destination, Line } from './network/line.ts';
 import { Browser } from './platform/browser.ts';
 import { type Bundle, bundle } from './platform/bundles.ts';
+import { bundleLazyClient, drawDownloads } from './platform/downloads.ts';
 import { Page } from './platform/page.ts';
 import { Disk } from './storage/disk.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -32,6 +33,7 @@ export interface Tab {
 }
 
 let clientBundle: Promise<ClientBundle> | undefined;
+let lazyBundle: Promise<ClientBundle> | undefined;
 
 export class Device extends Browser {
   readonly name: string;
@@ -57,7 +59,9 @@ export class Device extends Browser {
   }
 
   static async open(world: Surroundings, options: DeviceOptions): Promise<Device> {
-    const load = await world.outside(() => (clientBundle ??= bundle('./clients/client/client.ts')));
+    const whole = () => (clientBundle ??= bundle('./clients/client/client.ts'));
+    const lazy = () => (lazyBundle ??= bundleLazyClient());
+    const load = await world.outside(world.lateChunks ? lazy : whole);
     return new Device(world, options, load);
   }
 
@@ -85,7 +89,8 @@ export class Device extends Browser {
   openTab(options: Partial<ClientOptions> = {}, load = this.#load): Tab {
     this.#tabs += 1;
     const page = new Page(this.#world, this, `${this.name}.${this.#tabs}`);
-    const client = load(page.globals).createClient({
+    const globals = this.#world.lateChunks ? { ...page.globals, download: this.#downloadsOf(page) } : page.globals;
+    const client = load(globals).createClient({
       url: this.lines.length > 1 ? this.urls : `${this.line.url}/graphql`,
       accessToken: () => this.token,
       storage: this.disk.storageOf(page),
@@ -109,12 +114,20 @@ export class Device extends Browser {
   /** The transitions of the client's state machines go into the world's trace. */
   openTracedTab(options: Partial<ClientOptions>): Tab {
     const name = `${this.name}.${this.#tabs + 1}`;
-    const log: Log = ({ machine, id, from, event, to, effects, details }) =>
+    const log: Log = ({ machine, id, from, event, to, effects, details }) => {
+      const { lateChunks } = this.#world;
+      if (lateChunks && event === 'continued') lateChunks.earlyAnswers += 1;
       this.#world.trace.add(
         name,
         () => `${machine} ${id}: ${from}, ${event} -> ${to} [${effects}] ${JSON.stringify(details) ?? ''}`,
       );
+    };
     return this.openTab({ log, ...options });
+  }
+
+  #downloadsOf({ globals, process }: Page): () => Promise<void> {
+    const wait = (milliseconds: number) => new Promise<void>((resolve) => globals.setTimeout(resolve, milliseconds));
+    return drawDownloads(this.#world.randomOf(`chunks of ${process.name}`), this.line.isCut, wait);
   }
 
   /** Cuts the lines, and tells the pages. */

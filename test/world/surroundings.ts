@@ -8,6 +8,8 @@ export interface Surroundings {
   readonly scheduler: Scheduler;
   readonly network: Network;
   readonly trace: Trace;
+  /** Set if tabs load the client in chunks, with seeded delays and failures. It counts what comes of that. */
+  readonly lateChunks: { earlyAnswers: number } | undefined;
   /** Each part draws numbers of its own, so a story without one of its steps changes little elsewhere. */
   randomOf(name: string): Random;
   /** Notes an error that a server or a page has logged. */

@@ -26,6 +26,7 @@ export interface WorldOptions {
   /** TEST_SEED by default. */
   readonly seed?: number;
   readonly isTraced?: boolean;
+  readonly hasLateChunks?: boolean | undefined;
 }
 
 export class OverdueError extends Error {
@@ -49,13 +50,15 @@ export class World implements Surroundings, AsyncDisposable {
   readonly page: Page;
   /** A test may add globals, which go with the world. */
   readonly replacements: Replacements;
+  readonly lateChunks: Surroundings['lateChunks'];
   readonly #time = new VirtualTime();
   readonly #seed: number;
   readonly #addressProbes = new AddressProbes();
   #sites = 0;
   #lastWork = { at: 0, who: 'nobody', what: () => 'has worked' };
 
-  private constructor({ seed = testSeed, isTraced = false }: WorldOptions) {
+  private constructor({ seed = testSeed, isTraced = false, hasLateChunks }: WorldOptions) {
+    this.lateChunks = hasLateChunks ? { earlyAnswers: 0 } : undefined;
     this.#seed = seed;
     this.scheduler = this.#time.scheduler;
     this.trace = new Trace(isTraced, () => this.now);

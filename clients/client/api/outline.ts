@@ -1,4 +1,4 @@
-/** What the client must know of a document's text before graphql-js has loaded. The server judges whether it is valid. */
+/** What the client must know of a document's text before graphql-js has loaded. It does not check the syntax. */
 
 export interface Outline {
   /** The operations and fragments, each with its keyword as `kind`. */

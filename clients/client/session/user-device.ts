@@ -1,6 +1,6 @@
 /**
- * The device of one user, on top of their online link. Its queries and mutations run on the link alone while the storage
- * hangs, and get the session once that has opened.
+ * The device of one user, on top of their online link. Its queries and mutations run on the link alone while the
+ * storage hangs, and get the session once that has opened.
  */
 import { nobody, type User } from '../../connection/users.ts';
 import { whileDialing } from '../link/early-socket.ts';

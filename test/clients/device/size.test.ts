@@ -1,120 +1,48 @@
-/** What a page downloads of the client. */
-import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
-import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
+/** What a page downloads before its first result. chunks/bundles.test.ts has the size of all chunks. */
 import { expect, it } from 'vitest';
-import { temporaryFolder } from '../../replica/replicas.ts';
-import { root } from '../../tidy/source-files.ts';
+import { firstChunks, gzippedBytesOf, pageOf, withEsbuild, withVite } from '../../../bench/device/chunks.ts';
 
-/**
- * Each limit is a little above the present size, so that growth is a decision. The aim for the first chunk is in
- * bench/aims.md. Code that a page does not need to read and write its stored documents belongs into second-chunk.ts.
- */
-const mostGzippedBytes = {
-  vite: { first: 172_500, second: 75_000 },
-  esbuild: { first: 190_000, second: 70_000, whole: 261_000 },
-};
+/** Each limit is a little above the present size, so that growth is a decision. bench/aims.md has the aim. */
+const mostGzippedBytes = { vite: 35_000, esbuild: 41_000, whole: 268_000 };
 
-const pageOf = (entry: string) => `
-  import { createClient, indexedDbStorage } from ${JSON.stringify(join(root, 'clients/client', entry))};
-  globalThis.client = createClient({ url: '/graphql', storage: indexedDbStorage('page') });`;
-
-/** As bench/device/bundle.ts does. */
-const withEsbuild = (entry: string) =>
-  build({
-    stdin: { contents: pageOf(entry), resolveDir: root },
-    absWorkingDir: root,
-    outdir: 'page',
-    bundle: true,
-    minify: true,
-    splitting: true,
-    format: 'esm',
-    write: false,
-    metafile: true,
-  });
-
-interface Script {
-  readonly path: string;
-  readonly contents: Uint8Array;
-}
-
-/** With the copy of Vite that Vitest brings, and its default settings. */
-async function withVite(entry: string): Promise<readonly Script[]> {
-  await using folder = await temporaryFolder();
-  const vite = dirname(createRequire(import.meta.url).resolve('vite/package.json'));
-  writeFileSync(join(folder.path, 'index.html'), '<script type="module" src="/page.js"></script>');
-  writeFileSync(join(folder.path, 'page.js'), pageOf(entry));
-  const options = { cwd: folder.path, env: { ...process.env, NODE_ENV: 'production' } };
-  await promisify(execFile)(process.execPath, [join(vite, 'bin/vite.js'), 'build'], options);
-  const assets = join(folder.path, 'dist/assets');
-  return readdirSync(assets).map((path) => ({ path, contents: readFileSync(join(assets, path)) }));
-}
-
-/** Only a client with a list of addresses, or at a site with offline passes, loads an optional chunk. */
-function chunkOf(path: string) {
-  if (path.includes('sites-chunk')) return 'optional';
-  return path.includes('second-chunk') ? 'second' : 'first';
-}
-
-/** @param shared the scripts that esbuild splits off for the second chunk and the optional one */
-function gzippedBytesOf(scripts: readonly Script[], shared: readonly string[] = []) {
-  const bytes = { first: 0, second: 0, optional: 0 };
-  for (const { path, contents } of scripts) {
-    const isShared = shared.some((name) => path.endsWith(name));
-    bytes[isShared ? 'second' : chunkOf(path)] += gzipSync(contents).length;
-  }
-  return bytes;
-}
+/** esbuild follows whole files, so one import of a constant from these would bring much of the engine along. */
+const laterCode = [
+  /node_modules\/(graphql|graphql-ws|@noble)\//,
+  /^clients\/client\/(auto-sync\/(?!options)|mutations|queue|seen|values|watches)/,
+  /^clients\/(device\/(?!page-scalars)|sync\/|connection\/socket|outbox\/outbox\.ts)/,
+  /^replica\/(crdt|query)\//,
+];
 
 it('V98: the usual entry has no import(), which some builds refuse, and stays within its size', async () => {
-  const { outputFiles } = await withEsbuild('client.ts');
+  const chunks = await withEsbuild(pageOf('client.ts'));
 
-  expect(outputFiles).toHaveLength(1);
-  expect(gzippedBytesOf(outputFiles).first).toBeLessThan(mostGzippedBytes.esbuild.whole);
+  expect(chunks).toHaveLength(1);
+  expect(gzippedBytesOf(chunks)).toBeLessThan(mostGzippedBytes.whole);
 });
 
-it('V98: with Vite, the lazy entry has one later chunk for every page, and stays within its sizes', async () => {
-  const scripts = await withVite('lazy.ts');
+it('V190: with Vite, the lazy entry starts from one script, which stays within its size', async () => {
+  const first = firstChunks(await withVite(pageOf('lazy.ts')));
 
-  const { first, second } = gzippedBytesOf(scripts);
-  expect(scripts.map(({ path }) => chunkOf(path)).sort()).toEqual(['first', 'optional', 'second']);
-  expect(first).toBeLessThan(mostGzippedBytes.vite.first);
-  expect(second).toBeLessThan(mostGzippedBytes.vite.second);
+  expect(first).toHaveLength(1);
+  expect(gzippedBytesOf(first)).toBeLessThan(mostGzippedBytes.vite);
 });
 
-it('V98: with esbuild, the lazy entry has one later chunk for every page, and stays within its sizes', async () => {
-  const { metafile, outputFiles } = await withEsbuild('lazy.ts');
+it('V190: with esbuild, the lazy entry starts without the engine and graphql-js, and stays within its size', async () => {
+  const chunks = await withEsbuild(pageOf('lazy.ts'));
 
-  const imports = Object.values(metafile.outputs).flatMap((output) => output.imports);
-  const later = imports.filter(({ kind, path }) => kind === 'dynamic-import' && chunkOf(path) !== 'optional');
-  expect(later).toHaveLength(1);
-  const importsOf = (path = '') => metafile.outputs[path]?.imports.map((one) => one.path) ?? [];
-  const shared = importsOf(later[0]?.path).filter((path) => !importsOf('page/stdin.js').includes(path));
-  expect(shared.flatMap((path) => Object.keys(metafile.outputs[path]?.inputs ?? {}))).toEqual(
-    expect.arrayContaining([
-      'clients/connection/socket.ts',
-      'clients/files/user-files.ts',
-      'clients/sync/sync-reader.ts',
-      'clients/device/needs/survey.ts',
-      'clients/device/validation.ts',
-      'replica/query/aggregates/grouping.ts',
-    ]),
-  );
-  const { first, second } = gzippedBytesOf(outputFiles, shared);
-  expect(first).toBeLessThan(mostGzippedBytes.esbuild.first);
-  expect(second).toBeLessThan(mostGzippedBytes.esbuild.second);
+  const all = chunks.flatMap(({ sources }) => sources);
+  const first = firstChunks(chunks).flatMap(({ sources }) => sources);
+  expect(laterCode.filter((pattern) => !all.some((source) => pattern.test(source)))).toEqual([]);
+  expect(first.filter((source) => laterCode.some((pattern) => pattern.test(source)))).toEqual([]);
+  expect(first).toContain('clients/client/link/early-answers.ts');
+  expect(gzippedBytesOf(firstChunks(chunks))).toBeLessThan(mostGzippedBytes.esbuild);
 });
 
 it('V182: the lazy entry has all code for a list of addresses and for passes in one chunk, which no other chunk needs', async () => {
-  const outputs = Object.entries((await withEsbuild('lazy.ts')).metafile.outputs);
+  const chunks = await withEsbuild(pageOf('lazy.ts'));
 
-  const isOfList = (input: string) => /^clients\/client\/(addresses|passes)\//.test(input);
-  const holders = outputs.filter(([, { inputs }]) => Object.keys(inputs).some(isOfList)).map(([path]) => path);
-  const imports = outputs.flatMap(([, output]) => output.imports).filter(({ path }) => holders.includes(path));
+  const isOfList = (source: string) => /^clients\/client\/(addresses|passes)\//.test(source);
+  const holders = chunks.filter(({ sources }) => sources.some(isOfList)).map(({ file }) => file);
   expect(holders).toEqual([expect.stringContaining('sites-chunk')]);
-  expect(imports.map(({ kind }) => kind)).toEqual(['dynamic-import']);
+  expect(chunks.flatMap(({ imports }) => imports)).not.toContain(holders[0]);
 });

@@ -48,6 +48,7 @@ type Action =
 export type Step = Action & { readonly number: number; readonly pauseMilliseconds: number };
 
 export interface Navigation {
+  readonly hasLateChunks?: boolean;
   readonly seed: number;
   readonly budget: AutoSyncBudget;
   readonly steps: readonly Step[];

@@ -1,5 +1,5 @@
 /** Runs a schedule of navigation in a new world, on a device with `autoSync` and no declared scope. */
-import type { Failure, Outcome } from '../schedules/shrink.ts';
+import { chunksOptionOf, earlyAnswersIn, type Failure, type Outcome } from '../schedules/shrink.ts';
 import { storageOptionOf } from '../storage/draw.ts';
 import { World } from '../world.ts';
 import { chatApp, ids, messageOf, personOf } from './app.ts';
@@ -232,10 +232,12 @@ async function play(world: World, navigation: Navigation, judge: Judge, effects:
 }
 
 export async function runNavigation(navigation: Navigation, isTraced = false): Promise<Outcome> {
-  await using world = await World.open({ seed: navigation.seed, isTraced });
+  const { seed, hasLateChunks } = navigation;
+  await using world = await World.open({ seed, isTraced, hasLateChunks });
   const judge = new Judge();
   const effects: string[] = [];
   await play(world, navigation, judge, effects).catch((error) => judge.fault('failed step', String(error)));
+  effects.push(...earlyAnswersIn(world));
   for (const error of world.errors) judge.fault('logged error', error);
   return { faults: judge.faults, effects, answers: judge.compared, trace: [...world.trace.lines] };
 }
@@ -247,10 +249,11 @@ function inWords({ number, kind, pauseMilliseconds, ...details }: Step): string 
   return `${number}. ${[kind, ...texts].join(' ')}; ${pauseMilliseconds} ms pass`;
 }
 
-export function reportNavigation({ schedule: { seed, budget, steps }, fault }: Failure<Navigation>): string {
+export function reportNavigation({ schedule, fault }: Failure<Navigation>): string {
+  const { seed, budget, steps } = schedule;
   return [
     `Seed ${seed} fails (${fault.kind}) with the budget ${JSON.stringify(budget)}: ${fault.text}`,
     ...steps.map((step) => `  ${inWords(step)}`),
-    `Replay: npm run simulate:world -- --navigation ${storageOptionOf(steps)}--seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
+    `Replay: npm run simulate:world -- --navigation ${chunksOptionOf(schedule)}${storageOptionOf(steps)}--seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
   ].join('\n');
 }

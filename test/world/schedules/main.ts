@@ -16,6 +16,7 @@ const { values: options } = parseArgs({
     navigation: { type: 'boolean', default: false },
     tills: { type: 'boolean', default: false },
     'auto-sync': { type: 'boolean', default: false },
+    'late-chunks': { type: 'boolean', default: false },
     storage: { type: 'string', default: defaultStorageMode },
     steps: { type: 'string' },
     without: { type: 'string', default: '' },
@@ -56,7 +57,7 @@ async function simulate<Drawn extends AnySchedule>(
   tell: (failure: Failure<Drawn>) => string,
 ): Promise<void> {
   const steps = drawn.steps.filter(({ number, kind }) => (chosen?.includes(number) ?? true) && !leftOut.includes(kind));
-  const schedule = { ...drawn, steps };
+  const schedule = { ...drawn, steps, hasLateChunks: options['late-chunks'] };
   const run = await play(schedule, options.trace || options.twice);
   if (options.trace) console.log(run.trace.join('\n'));
   screens += run.answers;

@@ -7,7 +7,7 @@ import { end } from './ending.ts';
 import { Operator } from './operator.ts';
 import { People } from './people.ts';
 import { Recorder } from './recorder.ts';
-import type { Outcome } from './shrink.ts';
+import { earlyAnswersIn, type Outcome } from './shrink.ts';
 import { Stage } from './stage.ts';
 import type { Hardship, Schedule, Step } from './steps.ts';
 import { checkStorage } from './storage-check.ts';
@@ -138,17 +138,19 @@ async function play(world: World, recorder: Recorder, steps: readonly Step[], ef
   for (const { documents } of recorder.journal.losses) if (documents.size > 0) effects.push('lost rows on a device');
 }
 
-export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTraced = false): Promise<Outcome> {
+export async function runSchedule(schedule: Schedule, isTraced = false): Promise<Outcome> {
+  const { seed, hasTinyEvents, hasLateChunks, steps } = schedule;
   // The steps bring about outages. Any other logged error becomes a fault of the outcome below.
   allowAnswer(503, '/');
   allowLoggedError('');
   using _ = hasTinyEvents ? withTinyEvents() : undefined;
-  await using world = await World.open({ seed, isTraced });
+  await using world = await World.open({ seed, isTraced, hasLateChunks });
   const recorder = new Recorder(world);
   const effects: string[] = [];
   await world
     .within(longestMilliseconds, play(world, recorder, steps, effects))
     .catch((error) => recorder.fault('failed step', String(error)));
+  effects.push(...earlyAnswersIn(world));
   // watching-links.md: a spoke pauses if a restored hub lacks writes.
   const isPause = (text: string) => effects.includes('restore') && text.includes('the hub lacks writes');
   const logged = world.errors

@@ -1,6 +1,8 @@
 /** Finds the shortest story of a failing schedule, and says how to replay it. */
+
 import type { Fault } from '../model/journal.ts';
 import { storageOptionOf } from '../storage/draw.ts';
+import type { Surroundings } from '../surroundings.ts';
 import type { Schedule } from './steps.ts';
 import { inWords } from './story.ts';
 
@@ -42,11 +44,19 @@ export async function shrink<Drawn extends AnySchedule>(
   }
 }
 
-export function report({ schedule: { seed, isAllAutoSync, steps }, fault }: Failure): string {
+export function report({ schedule, fault }: Failure): string {
+  const { seed, isAllAutoSync, steps } = schedule;
   const options = `${isAllAutoSync ? '--auto-sync ' : ''}${storageOptionOf(steps)}--seed ${seed}`;
   return [
     `Seed ${seed} fails (${fault.kind}): ${fault.text}`,
     ...steps.map((step) => `  ${inWords(step)}`),
-    `Replay: npm run simulate:world -- ${options} --steps ${steps.map(({ number }) => number).join() || 0}`,
+    `Replay: npm run simulate:world -- ${chunksOptionOf(schedule)}${options} --steps ${steps.map(({ number }) => number).join() || 0}`,
   ].join('\n');
 }
+
+/** One entry of `effects` for each watch that the server has answered before the engine was there. */
+export const earlyAnswersIn = ({ lateChunks }: Surroundings): readonly string[] =>
+  Array.from({ length: lateChunks?.earlyAnswers ?? 0 }, () => 'early answer');
+
+export const chunksOptionOf = ({ hasLateChunks }: Pick<Schedule, 'hasLateChunks'>): string =>
+  hasLateChunks ? '--late-chunks ' : '';

@@ -66,6 +66,8 @@ export class Stage {
       const [budget] = steps.flatMap((step) => (step.kind === 'autoSync' && step.device === name ? step.budget : []));
       stage.seats.push(new Seat(world, device, server, recorder, budget));
     }
+    // `synced` fails while a chunk is missing.
+    if (world.lateChunks) await world.pass(20_000);
     await Promise.all(stage.seats.map(({ front }) => front.client.synced()));
     return stage;
   }

@@ -118,6 +118,7 @@ export type Step = Action & {
 };
 
 export interface Schedule {
+  readonly hasLateChunks?: boolean;
   readonly seed: number;
   /** Spreads each transaction and each catch-up over several events, as only large data would. */
   readonly hasTinyEvents: boolean;

@@ -66,6 +66,7 @@ const served = shown(ofServer(2), two);
 
 const events = {
   started: { kind: 'started' },
+  continued: { kind: 'continued', answer: two },
   deviceAnswered: { kind: 'deviceAnswered', result: { data: { n: 3 } }, cause: 'sync' },
   deviceLacks: { kind: 'deviceLacks', uncovered: notSynced, values: undefined, cause: 'sync' },
   deviceScanning: { kind: 'deviceScanning' },
@@ -82,6 +83,7 @@ const events = {
   storageBypassed: { kind: 'storageBypassed' },
   storageRestored: { kind: 'storageRestored' },
   deviceCaughtUp: { kind: 'deviceCaughtUp', token: 'token', isExact: false },
+  userWrote: { kind: 'userWrote' },
   stop: { kind: 'stop' },
 } satisfies Samples<WatchEvent>;
 
@@ -145,10 +147,12 @@ testEachPair({
   events,
   expected: {
     new: only({
+      continued: to(reconnecting, { screen: served, ...bypassed }, askServer),
       started: same(states.new, { device: running }, run('start')),
       storageBypassed: to(asking, bypassed, askServer),
     }),
     newWithoutStorage: only({
+      continued: to(reconnecting, { screen: served, ...bypassed }, askServer),
       started: to(asking, bypassed, askServer),
       storageBypassed: to(asking, bypassed, askServer),
       storageRestored: same(states.new, { device: running }, run('start')),
@@ -248,6 +252,7 @@ testEachPair({
       storageRestored: same(states.liveRecovering, {}, { kind: 'catchUpWithServer', token: 'token' }),
     }),
     liveRecovering: only({
+      userWrote: to(live(two), { device: running, screen: served }, run('start')),
       serverAnswered: serverAnswersAlone({ storage: 'recovering' }),
       serverInterrupted: to(reconnecting, { device: running, screen: served, storage: 'recovering' }, run('start')),
       serverEnded: same(states.liveRecovering, {}, end),
@@ -523,7 +528,7 @@ test('each state needs just its own tasks', () => {
     checkingUser: 'device server user',
     live: 'device server',
     liveWithoutStorage: 'server',
-    liveRecovering: 'server recovery',
+    liveRecovering: 'server recovery firstWrite',
     liveBehindWrites: 'device server writes hold',
     reconnecting: 'device server',
     stopped: '',
