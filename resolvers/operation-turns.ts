@@ -25,6 +25,11 @@ export class OperationTurns {
     this.#meter = meter;
   }
 
+  /** The same turns for a source that outlives its request. A profile keeps plans, so it stays only if a client gets it. */
+  forSubscription(): OperationTurns {
+    return this.profile?.isExplained ? this : new OperationTurns(this.#turns, this.#meter);
+  }
+
   /** Returns a promise only if the work does not end in this turn. */
   run<Result>(work: Steps<Result>): MaybePromise<Result> {
     return this.#run(this.profile?.steps(work) ?? work);

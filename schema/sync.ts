@@ -107,6 +107,7 @@ export function addSync(builder: Builder): void {
       },
       subscribe: (_, args, context, info) =>
         openSync(args, context, {
+          identity: info.schema,
           typedWhere: (definition, where) => typedWhere(definition, where, context.definitions, info),
           typedOrderBy: (definition, orderBy) => typedOrderBy(definition, orderBy, info),
           asksForManifest: selectedFields(info, []).has('manifest'),

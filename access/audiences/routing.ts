@@ -24,7 +24,7 @@ export function route(crowd: Crowd, transition: Transition, latecomer?: Latecome
   const written = transition.changes.get(collection);
   const deliver = (changes: readonly DocumentChange[], among = latecomer?.interests) => {
     const seen = new Map<DocumentChange, SeenChange>();
-    for (const [interest, ofInterest] of among ? concerning(among, changes) : crowd.interests.concerned(changes))
+    for (const [interest, ofInterest] of among ? concernedAmong(among, changes) : crowd.interests.concerned(changes))
       for (const change of ofInterest) {
         const one = seen.get(change) ?? seenChange(crowd, transition, change);
         seen.set(change, one);
@@ -36,6 +36,11 @@ export function route(crowd: Crowd, transition: Transition, latecomer?: Latecome
     const unwritten = documents.filter(({ id }) => !written?.has(id));
     deliver(unwritten.map(unchanged), among);
   });
+}
+
+/** Each interest tests the changes that it takes, so an index for a single one would cost more than it saves. */
+function concernedAmong(interests: readonly Interest[], changes: readonly DocumentChange[]) {
+  return interests.length === 1 ? interests.map((one) => [one, changes] as const) : concerning(interests, changes);
 }
 
 /** Finds the turned documents along the references, or by the filters of the interests, whichever reads fewer. */

@@ -13,9 +13,11 @@ import { wholeResult } from '../../replica/query/live/live-query.ts';
 import type { DocumentChange, ResultChange } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { questionsOf } from '../audiences/questions.ts';
 import { type Router, routerOf } from '../audiences/router.ts';
 import type { Crowd, Follower, Interest, SeenChange, Viewer } from '../audiences/viewers.ts';
 import { GuardedReader } from '../guarded-reader.ts';
+import { unmasked } from '../masked-queries.ts';
 import { MissedChanges } from '../returns/missed-changes.ts';
 import { idsApart, type Outlook, outlookOf } from '../returns/outlook.ts';
 import type { Rights } from '../rights.ts';
@@ -52,6 +54,9 @@ interface ViewerCopies {
 }
 
 const groupsIn = memoized((_: Crowd) => new Map<string, CopyGroup>());
+
+/** The scopes of colleagues share their filter, so its text is made once. */
+const nameOf = memoized((filter: Filter) => textOf([filter]));
 
 /** The copies of a crowd that have one filter. */
 class CopyGroup implements Interest {
@@ -124,15 +129,30 @@ export class LiveCopy implements Follower, Disposable {
     return missed && changeOfEdits([missed.edits]);
   }
 
-  /** V120. Files the writes since a token in steps, for `editsSince`. */
-  prepareEdits(token: string): Steps<unknown> {
-    return new MissedChanges(this.#replica, this.#copies.viewer, token).prepare();
+  /** V120. What may concern the viewer since a token. It serves all copies of that viewer while this one is open. */
+  missedSince(token: string): MissedChanges {
+    return new MissedChanges(this.#replica, this.#copies.viewer, token);
   }
 
   /** Like `since`, with the former version of each document. It also knows a token before recent history (V121). */
-  editsSince(token: string): Pick<ViewerCopies, 'edits'> | undefined {
-    const concerning = new MissedChanges(this.#replica, this.#copies.viewer, token).read();
+  editsSince(token: string, missed = this.missedSince(token)): Pick<ViewerCopies, 'edits'> | undefined {
+    const concerning = missed.read();
     return this.#editsBy(concerning ?? this.#allChangesSince(token));
+  }
+
+  /** A33. True only if both readers have heard of the present version, and see the same of a filter's matches in it. */
+  seesLike(other: LiveCopy, filter: Filter | undefined): boolean {
+    if (!this.#isUpToDate || !other.#isUpToDate) return false;
+    const own = this.#copies.viewer;
+    const theirs = other.#copies.viewer;
+    if (own === theirs) return true;
+    if (own.crowd !== theirs.crowd) return false;
+    const { collection, visible, masks } = own.crowd.form;
+    const terms = [visible, ...masks.map(({ term }) => term)];
+    const whole = unmasked({ collection, filter }, masks).filter;
+    const questions = questionsOf(this.#router.present, own.crowd, terms, whole);
+    if (questions === undefined) return own.signature === theirs.signature;
+    return questions.every((audience) => audience.has(own) === audience.has(theirs));
   }
 
   /** Undefined once the copy is closed: the router then no longer knows its viewer's grants. */
@@ -145,8 +165,13 @@ export class LiveCopy implements Follower, Disposable {
   idsApartFrom(outlook: Outlook, most: number): ReadonlySet<string> | undefined {
     const { viewer } = this.#copies;
     const { token, grants } = outlook;
-    const changes = new MissedChanges(this.#replica, viewer, token).read(grants) ?? this.#allChangesSince(token);
+    const changes = this.missedSince(token).readWith(grants) ?? this.#allChangesSince(token);
     return changes && idsApart(this.#router, viewer, outlook, changes, most);
+  }
+
+  get #isUpToDate(): boolean {
+    const { open, edits, isLost } = this.#copies;
+    return open.has(this) && edits === undefined && !isLost;
   }
 
   #allChangesSince(token: string): readonly DocumentChange[] | undefined {
@@ -217,7 +242,7 @@ export class LiveCopy implements Follower, Disposable {
 
   #groupIn(crowd: Crowd): CopyGroup {
     const { collection, filter } = this.#query;
-    const name = textOf([filter]);
+    const name = filter === undefined ? '[null]' : nameOf(filter);
     const known = groupsIn(crowd).get(name);
     if (known !== undefined) return known;
     const group = new CopyGroup(this.#router, crowd, name, filter);

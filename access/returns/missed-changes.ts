@@ -10,6 +10,7 @@ import { asLongAs, atOnce, type Steps } from '../../replica/environment/turns.ts
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { WrittenDocuments } from '../../replica/written-documents.ts';
+import { routerOf } from '../audiences/router.ts';
 import type { Crowd, Viewer } from '../audiences/viewers.ts';
 import { referredIds } from '../rule-filter.ts';
 import type { Outlook } from './outlook.ts';
@@ -41,6 +42,8 @@ export class MissedChanges {
   readonly #token: string;
   /** By place. */
   readonly #covers: readonly (Cover | undefined)[];
+  /** The last result of `read`. It holds until a collection changes that the router watches. */
+  #last: { readonly version: number; readonly changes: readonly DocumentChange[] } | undefined;
 
   constructor(replica: Pick<Replica, 'writtenDocuments' | 'watches'>, viewer: Viewer, token: string) {
     this.#replica = replica;
@@ -49,8 +52,13 @@ export class MissedChanges {
     this.#covers = viewer.grants.map((grant, place) => coverOf(grant?.filter ?? viewer.part(place)));
   }
 
-  /** Brings the index up to date, so that `read` has little left to file. @returns undefined if no index serves */
-  *prepare(): Steps<Prepared | undefined> {
+  /** Brings the index up to date, so that `read` has little left to file. */
+  *prepare(): Steps<void> {
+    if (this.#last?.version !== routerOf(this.#replica.watches).version) yield* this.#prepared();
+  }
+
+  /** Undefined if no index serves. */
+  *#prepared(): Steps<Prepared | undefined> {
     const shared = indexOf(this.#viewer.crowd);
     for (; ; yield) {
       const written = this.#replica.writtenDocuments;
@@ -66,13 +74,19 @@ export class MissedChanges {
     }
   }
 
-  /**
-   * @param granted by place, further ids whose changes count
-   * @returns undefined if the index cannot tell them in this turn
-   */
-  read(granted: Outlook['grants'] = []): readonly DocumentChange[] | undefined {
+  /** Undefined if the index cannot tell the changes in this turn. */
+  read(): readonly DocumentChange[] | undefined {
+    const { version } = routerOf(this.#replica.watches);
+    if (this.#last?.version === version) return this.#last.changes;
+    const changes = this.readWith([]);
+    this.#last = changes && { version, changes };
+    return changes;
+  }
+
+  /** Like `read`. @param granted by place, further ids whose changes count */
+  readWith(granted: Outlook['grants']): readonly DocumentChange[] | undefined {
     let steps = 0;
-    const prepared = atOnce(asLongAs(() => ++steps < stepsAtOnce, this.prepare()));
+    const prepared = atOnce(asLongAs(() => ++steps < stepsAtOnce, this.#prepared()));
     return prepared && this.#changesIn(prepared, granted);
   }
 

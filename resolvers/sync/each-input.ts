@@ -1,19 +1,15 @@
 /** V73. Checks the `$each` of a scope, and turns it into filters. */
 import * as z from 'zod';
-import { both, checkQuery } from '../../access/sight.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
-import type { Context } from '../context.ts';
 import { filled } from '../filters.ts';
-import { isTypedInput, type TypedInput, typedFilter } from '../typed/filters.ts';
-import { followedFilter } from '../typed/followed-filter.ts';
+import { isTypedInput, type Sight, type TypedInput, typedFilter } from '../typed/filters.ts';
 import { conditionOf, splitEach } from './each.ts';
-import type { WindowSet } from './each-windows.ts';
-import type { Window } from './window-edits.ts';
+import type { WindowSet } from './window-set.ts';
 
 export interface CheckedWhere {
   /** Without `$each`. */
@@ -41,7 +37,7 @@ export function* checkedWhere(
   definition: CollectionDefinition,
   where: unknown,
   typed: (where: unknown) => TypedInput | undefined,
-  { definitions, reader }: Context,
+  { definitions, reader }: Sight,
 ): Steps<CheckedWhere> {
   const { each, rest } = splitEach(isTypedInput(where) ? where : undefined);
   if (each === undefined) return { rest: typed(where), conditions: undefined };
@@ -70,30 +66,11 @@ export function anyOf(conditions: readonly Filter[]): Filter {
   return { kind: 'in', path: first.path, values: equalities.map(({ value }) => value) };
 }
 
-/** Undefined without `$each`. @throws {BadUserInputError} the order names a hidden field */
-export function windowSetOf(
-  definition: CollectionDefinition,
-  { rest, conditions }: CheckedWhere,
-  { order, first }: Window,
-  { definitions, replica }: Context,
-): WindowSet | undefined {
-  if (conditions === undefined) return undefined;
-  const collection = definition.name;
-  checkQuery(replica.rights, { collection, filter: undefined, order });
-  const read: WindowSet['read'] = (condition, count) =>
-    replica.read(function* (reader) {
-      const { filter } = yield* followedFilter(definition, rest, { definitions, reader });
-      const page = yield* reader.page({ collection, filter: both(condition, filter), order, first: count });
-      return page.documents;
-    });
-  return { collection, order, first, conditions, read };
-}
-
 /** @param sets all of one sync @throws {BadUserInputError} */
 export function checkWindowSets(sets: readonly WindowSet[]): void {
   const { windows, eachWindowRows } = syncLimits;
-  const count = sets.reduce((sum, { conditions }) => sum + conditions.length, 0);
-  const rows = sets.reduce((sum, { conditions, first }) => sum + conditions.length * first, 0);
+  const count = sets.reduce((sum, set) => sum + set.windows.length, 0);
+  const rows = sets.reduce((sum, set) => sum + set.windows.length * set.first, 0);
   if (count <= windows && rows <= eachWindowRows) return;
   const limit = `a sync may have ${windows} such windows, with ${eachWindowRows} rows in all`;
   throw new BadUserInputError(argument, `${limit}: give fewer values, or a lower first`);

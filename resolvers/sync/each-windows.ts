@@ -5,23 +5,25 @@
  * V75. A resumed window is read only once an edit touches it. One read of any version since the device's gives both the
  *      device's rows and the present ones, as the edits have both sides of each document that differs.
  */
+import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
+import type { LiveCopy } from '../../access/live/live-copy.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import { compileFilter, type Filter, type Predicate } from '../../replica/query/filters/filter.ts';
-import { compilePrecedes, type Precedes } from '../../replica/query/filters/order.ts';
-import { QueryIndex } from '../../replica/query/live/query-index.ts';
-import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { partitionPoint } from '../../replica/values/binary-search.ts';
+import { type Lender, lendersOf } from './head-lenders.ts';
 import { addEdit, type RowEdit, type UnsentRows } from './unsent-rows.ts';
-import type { Window } from './window-edits.ts';
-
-export interface WindowSet extends Window {
-  readonly collection: string;
-  /** Of each value. */
-  readonly conditions: readonly Filter[];
-  /** The first matches of a window, as the user sees them now. */
-  read(condition: Filter, count: number): Steps<readonly StoredDocument[]>;
-}
+import {
+  firstMove,
+  type Head,
+  headAt,
+  headRows,
+  type Move,
+  moveBetween,
+  movesBy,
+  rowsOf,
+  type WindowChanges,
+  withoutStaying,
+} from './window-heads.ts';
+import type { ValueWindow, WindowSet } from './window-set.ts';
 
 export interface EachEdits {
   readonly rows: UnsentRows;
@@ -29,179 +31,180 @@ export interface EachEdits {
   readonly edges: Record<number, string | null>;
 }
 
-/** The first matches of a window at one version. */
-interface Head {
-  readonly documents: readonly StoredDocument[];
-  readonly hasAll: boolean;
-}
-
-interface ValueWindow {
-  readonly place: number;
-  readonly condition: Filter;
-  /** Undefined until it is read. */
-  head?: Head;
-  isMatch?: Predicate;
-}
-
-/** So many rows can leave a window before it is read again. */
-const spareRows = 4;
-
-const emptyHead: Head = { documents: [], hasAll: true };
-
-export class EachWindows {
-  readonly #set: WindowSet;
-  readonly #precedes: Precedes;
-  readonly #index = new QueryIndex<ValueWindow>();
-  /** Since the device's version. */
-  readonly #edits: UnsentRows = new Map();
+/** What has happened since the device's version. An idle device has none, and so holds only its heads. */
+interface Backlog {
+  readonly edits: UnsentRows;
   /** The ids of the edited documents that have matched a window at any time since then. */
-  readonly #touched = new Map<ValueWindow, Set<string>>();
-  readonly #unread = new Set<ValueWindow>();
+  readonly touched: Map<ValueWindow, Set<string>>;
+  readonly unread: Set<ValueWindow>;
+  /** The windows whose heads were borrowed after their last edit, and so are of the present version. */
+  borrowed: Set<ValueWindow> | undefined;
+}
+
+const emptyBacklog = (): Backlog => ({ edits: new Map(), touched: new Map(), unread: new Set(), borrowed: undefined });
+
+export class EachWindows implements Lender, Disposable {
+  readonly #set: WindowSet;
+  readonly #replica: GuardedReplica;
+  /** Undefined if no copy brings the edits, or none come any more. The heads are then not shared. */
+  #copy: LiveCopy | undefined;
+  /** By place, for the windows that have been read or borrowed. */
+  readonly #heads: (Head | undefined)[];
+  #backlog: Backlog | undefined;
   #isAnew: boolean;
 
   /** @param isAnew whether the first `take` gives all rows and edges */
-  constructor(set: WindowSet, isAnew: boolean) {
+  constructor(set: WindowSet, replica: GuardedReplica, copy: LiveCopy | undefined, isAnew: boolean) {
     this.#set = set;
+    this.#replica = replica;
+    this.#copy = copy;
+    this.#heads = set.windows.map(() => undefined);
     this.#isAnew = isAnew;
-    this.#precedes = compilePrecedes(set.order);
-    for (const [place, condition] of set.conditions.entries()) {
-      const window = { place, condition };
-      this.#index.add(window, set.collection, condition);
-      if (isAnew) this.#touched.set(window, new Set());
-    }
+    if (!isAnew) return;
+    this.#backlog = emptyBacklog();
+    for (const window of set.windows) this.#backlog.touched.set(window, new Set());
   }
 
   get needsRead(): boolean {
-    return this.#unread.size > 0;
+    return this.#backlog !== undefined && this.#backlog.unread.size > 0;
   }
 
   /** @param edit with `was` if the document was a match */
   add(edit: RowEdit): void {
-    addEdit(this.#edits, edit);
-    for (const window of this.#windowsOf(edit)) {
-      const ids = this.#touched.get(window) ?? new Set();
-      this.#touched.set(window, ids.add(edit.id));
+    this.#backlog ??= emptyBacklog();
+    const { edits, touched, borrowed } = this.#backlog;
+    addEdit(edits, edit);
+    for (const window of this.#set.windowsOf(edit)) {
+      const ids = touched.get(window) ?? new Set();
+      touched.set(window, ids.add(edit.id));
+      borrowed?.delete(window);
     }
   }
 
-  /** Reads one of the windows that `take` has lacked. */
+  /** Reads or borrows one of the windows that `take` has lacked. */
   *readNext(): Steps<void> {
-    const [window] = this.#unread;
-    if (window === undefined) return;
-    const count = this.#headRows + (this.#touched.get(window)?.size ?? 0);
-    const documents = yield* this.#set.read(window.condition, count);
-    yield;
-    window.head = { documents, hasAll: documents.length < count };
-    this.#unread.delete(window);
+    const backlog = this.#backlog;
+    const [window] = backlog?.unread ?? [];
+    if (backlog === undefined || window === undefined) return;
+    if (!this.#borrow(window, backlog)) yield* this.#read(window, backlog);
+    backlog.unread.delete(window);
   }
 
   /** What leads from the device's version to the present one; undefined if windows must be read first. */
   take(): EachEdits | undefined {
+    const backlog = this.#backlog;
+    if (backlog === undefined) return { rows: new Map(), edges: {} };
     if (this.needsRead) return undefined;
-    const heads = new Map<ValueWindow, Head>();
-    const had = new Map<string, StoredDocument>();
-    const has = new Map<string, StoredDocument>();
-    const edges: EachEdits['edges'] = {};
-    for (const window of this.#touched.keys()) {
-      const before = this.#isAnew ? emptyHead : this.#headAt(window, 'was');
-      const after = this.#headAt(window, 'is');
-      heads.set(window, after);
-      const former = this.#rowsOf(before);
-      const present = this.#rowsOf(after);
-      // Among several windows, a row that stays in one may leave another.
-      const differing = this.#touched.size === 1 ? this.#withoutStaying(former, present) : { former, present };
-      for (const document of differing.former) had.set(document.id, document);
-      for (const document of differing.present) has.set(document.id, document);
-      const { first } = this.#set;
-      if (!this.#isAnew && before.documents[first] === after.documents[first]) continue;
-      const edge = this.#edgeOf(after);
-      if (this.#isAnew || edge !== this.#edgeOf(before)) edges[window.place] = edge;
+    const moves = new Map<ValueWindow, Move>();
+    for (const window of backlog.touched.keys()) {
+      const move = this.#sharedMoveOf(window, backlog);
+      if (move === undefined) backlog.unread.add(window);
+      else moves.set(window, move);
     }
-    const rows = this.#rowsBetween(had, has);
     if (this.needsRead) return undefined;
-    for (const [window, head] of heads) window.head = head;
-    this.#edits.clear();
-    this.#touched.clear();
+    const rows = this.#rowsAfter(moves.values(), backlog);
+    if (this.needsRead) return undefined;
+    const edges: EachEdits['edges'] = {};
+    for (const [{ place }, { after, edge }] of moves) {
+      this.#heads[place] = after;
+      if (edge !== undefined) edges[place] = edge;
+    }
+    this.#backlog = undefined;
     this.#isAnew = false;
     return { rows, edges };
   }
 
-  get #headRows(): number {
-    return this.#set.first + 1 + spareRows;
+  presentHead(window: ValueWindow): Head | undefined {
+    const backlog = this.#backlog;
+    if (backlog === undefined) return this.#heads[window.place];
+    const isSettled = !backlog.touched.has(window) && !backlog.unread.has(window);
+    return isSettled ? this.#heads[window.place] : undefined;
   }
 
-  #rowsOf({ documents }: Head): readonly StoredDocument[] {
-    return documents.slice(0, this.#set.first);
+  /** Call it when no more edits are added: the heads then go out of date. */
+  [Symbol.dispose](): void {
+    this.#copy = undefined;
+    const lenders = lendersOf(this.#replica.keys);
+    for (const window of this.#set.windows) if (this.#heads[window.place]) lenders.withdraw(this, window);
   }
 
-  /** Leaves out the unedited rows that both lists have. They stand in the same order in both. */
-  #withoutStaying(before: readonly StoredDocument[], after: readonly StoredDocument[]) {
-    const former: StoredDocument[] = [];
-    const present: StoredDocument[] = [];
-    let place = 0;
-    for (const was of before) {
-      if (this.#edits.has(was.id)) {
-        former.push(was);
-        continue;
-      }
-      for (let is = after[place]; is !== undefined && is !== was; is = after[++place]) present.push(is);
-      if (place < after.length) place += 1;
-      else former.push(was);
+  /** @returns false if nobody has a head that reaches far enough for both versions */
+  #borrow(window: ValueWindow, backlog: Backlog): boolean {
+    const head = this.#copy && lendersOf(this.#replica.keys).find(window, this.#copy);
+    if (head === undefined) return false;
+    if (!this.#isAnew && headAt(head, window, changesOf(window, backlog), 'was') === undefined) return false;
+    this.#heads[window.place] = head;
+    backlog.borrowed ??= new Set();
+    backlog.borrowed.add(window);
+    return true;
+  }
+
+  *#read(window: ValueWindow, backlog: Backlog): Steps<void> {
+    const count = headRows(this.#set) + (backlog.touched.get(window)?.size ?? 0);
+    const documents = yield* window.read(this.#replica, count);
+    yield;
+    this.#heads[window.place] = { documents, hasAll: documents.length < count };
+    backlog.borrowed?.delete(window);
+    if (this.#copy) lendersOf(this.#replica.keys).offer(this, window, this.#copy);
+  }
+
+  /** Undefined if the window must be read. */
+  #sharedMoveOf(window: ValueWindow, backlog: Backlog): Move | undefined {
+    const head = this.#heads[window.place];
+    if (head === undefined) return undefined;
+    const [edit] = backlog.edits.values();
+    const isSingle = backlog.edits.size === 1 && backlog.touched.size === 1;
+    if (edit === undefined || !isSingle || this.#isAnew) return this.#moveOf(head, window, backlog);
+    const moves = movesBy(edit);
+    const move = moves.get(head) ?? this.#moveOf(head, window, backlog);
+    if (move !== undefined) moves.set(head, move);
+    return move;
+  }
+
+  #moveOf(head: Head, window: ValueWindow, backlog: Backlog): Move | undefined {
+    const changes = changesOf(window, backlog);
+    const after = backlog.borrowed?.has(window) ? head : headAt(head, window, changes, 'is');
+    if (after === undefined) return undefined;
+    if (this.#isAnew) return firstMove(after, this.#set);
+    const before = headAt(head, window, changes, 'was');
+    if (before === undefined) return undefined;
+    const move = moveBetween(before, after, this.#set);
+    // Among several windows, a row that stays in one may leave another.
+    return backlog.touched.size === 1 ? withoutStaying(move, changes) : move;
+  }
+
+  /** The edits of the device's rows. Marks the windows as unread without which these are not known. */
+  #rowsAfter(moves: Iterable<Move>, backlog: Backlog): UnsentRows {
+    const had = new Map<string, StoredDocument>();
+    const has = new Map<string, StoredDocument>();
+    for (const { former, present } of moves) {
+      for (const document of former) had.set(document.id, document);
+      for (const document of present) has.set(document.id, document);
     }
-    return { former, present: present.concat(after.slice(place)) };
-  }
-
-  #edgeOf({ documents }: Head): string | null {
-    const next = documents[this.#set.first];
-    return next ? cursorOf(next, this.#set.order) : null;
-  }
-
-  /** The windows that either side of an edit may match. */
-  #windowsOf({ id, was, is }: RowEdit): readonly ValueWindow[] {
-    const { collection } = this.#set;
-    return [...this.#index.concerned([{ collection, id, before: was, after: is, evicted: false }]).keys()];
-  }
-
-  #rowsBetween(had: ReadonlyMap<string, StoredDocument>, has: ReadonlyMap<string, StoredDocument>): UnsentRows {
     const rows: UnsentRows = new Map();
     for (const [id, is] of has) {
-      const edit = had.has(id) ? this.#edits.get(id) : { id, is };
-      if (edit) rows.set(id, edit);
+      const edit = backlog.edits.get(id);
+      // Colleagues have the same edit, so they share its encoding if it stands for the whole row.
+      if (!had.has(id)) rows.set(id, edit && edit.was === undefined ? edit : { id, is });
+      else if (edit) rows.set(id, edit);
     }
-    for (const [id, was] of had) if (!has.has(id) && !this.#isInUntouchedWindow(was)) rows.set(id, { id });
+    for (const [id, was] of had) if (!has.has(id) && !this.#isInUntouchedWindow(was, backlog)) rows.set(id, { id });
     return rows;
   }
 
-  #isInUntouchedWindow(was: StoredDocument): boolean {
-    const others = this.#windowsOf({ id: was.id, was }).filter((window) => !this.#touched.has(window));
-    return others.some((window) => this.#rowsOf(this.#headAt(window, 'is')).some(({ id }) => id === was.id));
-  }
-
-  /** The head at the device's version, or at the present one. Marks the window as unread if that is not known. */
-  #headAt(window: ValueWindow, side: 'was' | 'is'): Head {
-    const head = window.head && this.#edited(window.head, window, side);
-    if (head && (head.hasAll || head.documents.length > this.#set.first)) return head;
-    this.#unread.add(window);
-    return emptyHead;
-  }
-
-  #edited(head: Head, window: ValueWindow, side: 'was' | 'is'): Head {
-    const ids = this.#touched.get(window) ?? new Set();
-    window.isMatch ??= compileFilter(window.condition);
-    const { isMatch } = window;
-    const end = head.hasAll ? undefined : head.documents.at(-1);
-    const documents = head.documents.filter(({ id }) => !ids.has(id));
-    let count = documents.length;
-    for (const id of ids) {
-      const document = this.#edits.get(id)?.[side];
-      if (document === undefined || !isMatch(document)) continue;
-      const isEarlier = this.#precedes(document);
-      if (end && isEarlier(end)) continue;
-      const place = partitionPoint(0, documents.length, (at) => isEarlier(documents[at] ?? document));
-      documents.splice(place, 0, document);
-      documents.splice(this.#headRows);
-      count += 1;
+  #isInUntouchedWindow(was: StoredDocument, { touched, unread }: Backlog): boolean {
+    for (const window of this.#set.windowsOf({ id: was.id, was })) {
+      if (touched.has(window)) continue;
+      const head = this.#heads[window.place];
+      if (head === undefined) unread.add(window);
+      else if (rowsOf(head, this.#set).some(({ id }) => id === was.id)) return true;
     }
-    return { documents: documents.slice(0, this.#headRows), hasAll: head.hasAll && count <= this.#headRows };
+    return false;
   }
+}
+
+function changesOf(window: ValueWindow, { edits, touched }: Backlog): WindowChanges {
+  const changes = new Map<string, RowEdit>();
+  for (const id of touched.get(window) ?? []) changes.set(id, edits.get(id) ?? { id });
+  return changes;
 }

@@ -107,7 +107,7 @@ export class FirstLoad {
     const nearest = this.#kept.nearest(outlook);
     const token = nearest === undefined ? undefined : this.#kept.get(nearest)?.outlook.token;
     if (nearest === undefined || token === undefined) return yield* this.#readAnew();
-    yield* this.#copy.prepareEdits(token);
+    yield* this.#copy.missedSince(token).prepare();
     return this.#adapted(nearest) ?? (yield* this.#readAnew());
   }
 

@@ -5,7 +5,8 @@
  */
 import type { Edits } from '../../access/live/copy-edits.ts';
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
-import type { CopyListener } from '../../access/live/live-copy.ts';
+import type { CopyListener, LiveCopy } from '../../access/live/live-copy.ts';
+import type { MissedChanges } from '../../access/returns/missed-changes.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { done, type Steps } from '../../replica/environment/turns.ts';
@@ -20,7 +21,7 @@ import { compareStrings } from '../../replica/values/value.ts';
 import { attachmentRecord, type RecordFields } from '../../uploads/records/attachments.ts';
 import { fieldsOf } from '../../uploads/records/uploaded-file.ts';
 import type { OpenLive } from '../live-selection.ts';
-import { EachWindows, type WindowSet } from './each-windows.ts';
+import { EachWindows } from './each-windows.ts';
 import { FirstLoad, type LaterEdits } from './first-load.ts';
 import type { Recounts } from './recounts.ts';
 import type { ScopeChange, SyncMode } from './rows.ts';
@@ -37,14 +38,18 @@ import {
   type Pages,
   windowPages,
 } from './scope-pages.ts';
+import type { ScopePlan } from './scope-plans.ts';
 import type { Summary } from './summary.ts';
 import { partialToken, placeIn, type ScopeHashes, type SyncToken, spellHashes, wholeToken } from './sync-token.ts';
 import { addEdit, type Room, type RowEdit, rowOf, takeRows, takeRun, type UnsentRows } from './unsent-rows.ts';
 import { edgeOf, sharedWindowEdits, type Window, type WindowEdits, windowEdits } from './window-edits.ts';
 import { windowRuns } from './window-runs.ts';
+import type { WindowSet } from './window-set.ts';
 
 export interface CheckedScope extends ScopeHashes {
   readonly key: string;
+  /** Colleagues find it for as long as a scope holds it. */
+  readonly plan: ScopePlan;
   readonly definition: CollectionDefinition;
   readonly filter: Filter | undefined;
   /** Set for a window, and if the filter follows references. Only a live list can follow those, and it has no pages. */
@@ -59,7 +64,7 @@ export interface CheckedScope extends ScopeHashes {
 /** What the device has of a scope. */
 export type Start =
   | { readonly kind: 'nothing' }
-  | { readonly kind: 'token'; readonly token: SyncToken }
+  | { readonly kind: 'token'; readonly token: SyncToken; readonly missed?: MissedChanges }
   | { readonly kind: 'summary'; readonly summary: Summary };
 
 export interface FeedHost {
@@ -82,6 +87,8 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
   differs = false;
   readonly #host: FeedHost;
   readonly #opened: Disposable;
+  /** The same, unless the scope is a live list. */
+  readonly #copy: LiveCopy | undefined;
   #edits: UnsentRows | undefined;
   /** Undefined unless further pages are due. */
   #pages: Pages | undefined;
@@ -103,16 +110,17 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
   /** @throws {BadUserInputError} the filter names a hidden field */
   constructor(scope: CheckedScope, host: FeedHost, start: Start, recounts: Recounts | undefined) {
     const { replica } = host;
-    const after = start.kind === 'token' ? start.token : undefined;
+    const returning = start.kind === 'token' ? start : undefined;
+    const after = returning?.token;
     this.scope = scope;
     this.#host = host;
     this.#recounts = recounts;
-    this.#windows = scope.windows && new EachWindows(scope.windows, false);
     this.place = after && placeIn(after, scope.former ?? scope, replica);
     const exact = after?.isWhole ? this.place : undefined;
     // Recent history knows no journaled version, but the present one needs no history.
     const isCurrent = exact === replica.copyToken && !decodeToken(exact, 'after').evicted;
     if (scope.openList) {
+      this.#windows = scope.windows && new EachWindows(scope.windows, replica, undefined, false);
       const list = scope.openList(
         (event) => this.#listed(event),
         (error) => this.ended(error),
@@ -132,9 +140,10 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
       return;
     }
     const copy = replica.copy({ collection: scope.definition.name, filter: scope.filter }, this);
-    this.#opened = copy;
+    this.#opened = this.#copy = copy;
+    this.#windows = scope.windows && new EachWindows(scope.windows, replica, copy, false);
     if (isCurrent) return;
-    const missed = exact === undefined ? undefined : copy.editsSince(exact);
+    const missed = exact === undefined ? undefined : copy.editsSince(exact, returning?.missed);
     if (scope.windows && missed === undefined) this.#beginWindows(scope.windows, start);
     else if (start.kind === 'summary') this.#begin(comparedPages(this.#paged, start.summary));
     else if (start.kind === 'nothing' && recounts === undefined) {
@@ -215,7 +224,7 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
     this.#page = page;
     this.#note = page.note;
     if (isLast) this.#pages = this.#firstLoad = undefined;
-    if (page.note?.differs !== undefined) this.#windows = undefined;
+    if (page.note?.differs !== undefined) this.#replaceWindows(undefined);
     this.#addOfWindows();
   }
 
@@ -257,6 +266,13 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
 
   [Symbol.dispose](): void {
     this.#opened[Symbol.dispose]();
+    this.#windows?.[Symbol.dispose]();
+  }
+
+  /** The former windows get no more edits. */
+  #replaceWindows(windows: EachWindows | undefined): void {
+    this.#windows?.[Symbol.dispose]();
+    this.#windows = windows;
   }
 
   #recordOf(id: string): RecordFields | undefined {
@@ -330,8 +346,9 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
   #beginWindows(set: WindowSet, start: Start | undefined): void {
     const summary = start?.kind === 'summary' ? start.summary : undefined;
     const needsSummary = this.#paged.compares && !summary && start?.kind !== 'nothing';
-    this.#windows = new EachWindows(set, true);
-    this.#begin(needsSummary ? done(differingPage(0)) : windowPages(this.#paged, this.#windows, summary));
+    const windows = new EachWindows(set, this.#host.replica, this.#copy, true);
+    this.#replaceWindows(windows);
+    this.#begin(needsSummary ? done(differingPage(0)) : windowPages(this.#paged, windows, summary));
   }
 
   /** @param start undefined if the device's rows are unknown */

@@ -1,5 +1,5 @@
 /** Checks a scope of the subscription `sync`, and opens it. */
-import type { ReadFrom } from '../../access/rule-filter.ts';
+import { checkQuery } from '../../access/sight.ts';
 import { shortHash, textOf } from '../../access/text.ts';
 import { asError } from '../../common/as-error.ts';
 import { BadUserInputError } from '../../common/errors.ts';
@@ -7,16 +7,16 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { completeFilter } from '../../definitions/non-null.ts';
-import type { Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../context.ts';
 import { prepare } from '../live.ts';
-import { type TypedInput, typedOrder } from '../typed/filters.ts';
 import { liveBy } from '../typed/subscriptions.ts';
+import type { Absences } from './absences.ts';
 import { checkedSummary } from './comparison.ts';
 import { standingOf } from './device-versions.ts';
-import { anyOf, checkedWhere, checkWindowSets, windowSetOf } from './each-input.ts';
+import { checkWindowSets } from './each-input.ts';
 import { scopeError } from './scope-error.ts';
-import type { Start } from './scope-feed.ts';
+import type { CheckedScope, Start } from './scope-feed.ts';
+import { type ScopePlan, type ScopeSchema, scopePlanOf } from './scope-plans.ts';
 import { sightOf } from './scope-sight.ts';
 import type { SyncSource } from './sync-source.ts';
 import { decodeSyncToken, type ScopeHashes, type SyncToken, scopeHashCharacters } from './sync-token.ts';
@@ -36,12 +36,13 @@ export interface ScopeInput {
   readonly summary?: unknown;
 }
 
-/** What only the schema knows. */
-export interface ScopeSchema {
-  /** @throws {BadUserInputError} */
-  typedWhere(definition: CollectionDefinition, where: unknown): TypedInput | undefined;
-  /** @throws {BadUserInputError} */
-  typedOrderBy(definition: CollectionDefinition, orderBy: unknown): readonly TypedInput[] | undefined;
+/** What the scopes of one request have in common. */
+export interface ScopeRequest {
+  readonly context: Context;
+  readonly schema: ScopeSchema;
+  /** For a scope without a token of its own. */
+  readonly after: SyncToken | undefined;
+  readonly absences: Absences;
 }
 
 function checkWindow({ orderBy, first }: ScopeInput): void {
@@ -82,62 +83,72 @@ async function startOf(
   return { kind: 'token', token };
 }
 
-/** V120. Files the writes since a version in steps. @returns what keeps them filed until the scope's own copy opens */
-function* preparedReturn({ replica }: Context, query: ReadFrom, version: string): Steps<Disposable> {
-  const copy = replica.copy(query, { edited() {}, ended() {} });
-  try {
-    yield* copy.prepareEdits(version);
-    return copy;
-  } catch (error) {
-    copy[Symbol.dispose]();
-    throw error;
-  }
+/** @throws {BadUserInputError} @throws {ForbiddenError} */
+function checkedDefinition({ key, collection }: ScopeInput, context: Context): CollectionDefinition {
+  context.documents?.checkScope(context.principal, collection, key);
+  const definition = context.definitions.get(collection);
+  if (definition !== undefined && definition.api !== false) return definition;
+  const name = JSON.stringify(collection.slice(0, documentLimits.collectionCharacters));
+  throw new BadUserInputError('collection', `the typed API has no collection ${name}: name a defined one`);
 }
 
-/** @param after for a scope without a token of its own */
-export async function addScope(
+/** The plan with the key of one device and the rights of its user. */
+function namedScope(scope: ScopeInput, plan: ScopePlan, context: Context): Omit<CheckedScope, 'filter' | 'openList'> {
+  const { key, formerFirst } = scope;
+  const { definition, among, shape, windows } = plan;
+  const window = windows ? undefined : shape;
+  const sight = sightOf(context, definition, plan.queries) + (among ? textOf(among) : '');
+  const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
+  const former = hasGrown
+    ? { ...hashesOf(scope, definition, { ...window, first: formerFirst }, sight), first: formerFirst }
+    : undefined;
+  return { key, ...hashesOf(scope, definition, shape, sight), plan, definition, window, windows, former };
+}
+
+/** For a scope whose edits come from a copy (A35). */
+async function addCopy(source: SyncSource, scope: CheckedScope, start: Start, request: ScopeRequest): Promise<void> {
+  const { replica, turns } = request.context;
+  const query = { collection: scope.definition.name, filter: scope.filter };
+  replica.keepRuleHistory(query.collection);
+  if (start.kind !== 'token' || !start.token.isWhole) return await source.add(scope, start);
+  const missed = await turns.run(request.absences.prepare(query, start.token.version));
+  await source.add(scope, { ...start, missed });
+}
+
+/** For a single window, and for a filter that reads other documents with the user's rights. */
+async function addByQuery(
   source: SyncSource,
-  scope: ScopeInput,
-  after: SyncToken | undefined,
-  context: Context,
-  schema: ScopeSchema,
+  scope: Omit<CheckedScope, 'filter' | 'openList'>,
+  start: Start,
+  request: ScopeRequest,
 ): Promise<void> {
-  const { key, collection, where, orderBy, first, formerFirst } = scope;
-  const checkTrusted = (name: string) => context.documents?.checkScope(context.principal, name, key);
+  const { context } = request;
+  const { key, plan, window } = scope;
+  const query = { where: plan.where, ...(window && { orderBy: plan.orderBy, first: window.first + 1 }) };
+  const live = await context.turns.run(liveBy(plan.definition, query, context, false, plan.among));
+  for (const { collection } of live.sources) context.documents?.checkScope(context.principal, collection, key);
+  if (window === undefined && live.sources.length === 0)
+    return await addCopy(source, { ...scope, filter: live.definition.filter, openList: undefined }, start, request);
+  using _ = await prepare(context, context.replica.prepareLive(live.definition), live.sources);
+  await source.add({ ...scope, filter: undefined, openList: live.open }, start);
+}
+
+export async function addScope(source: SyncSource, input: ScopeInput, request: ScopeRequest): Promise<void> {
+  const { context, schema, after } = request;
   try {
-    checkTrusted(collection);
-    const definition = context.definitions.get(collection);
-    if (definition === undefined || definition.api === false) {
-      const name = JSON.stringify(collection.slice(0, documentLimits.collectionCharacters));
-      throw new BadUserInputError('collection', `the typed API has no collection ${name}: name a defined one`);
+    const definition = checkedDefinition(input, context);
+    checkWindow(input);
+    const start = await startOf(input, after, source, context);
+    const plan = await context.turns.run(scopePlanOf(definition, input, context, schema));
+    const { windows, fixed } = plan;
+    if (windows) {
+      checkQuery(context.replica.rights, { collection: definition.name, filter: undefined, order: windows.order });
+      checkWindowSets([windows, ...source.scopes.flatMap((other) => other.windows ?? [])]);
     }
-    checkWindow(scope);
-    const start = await startOf(scope, after, source, context);
-    const typed = (json: unknown) => schema.typedWhere(definition, json);
-    const checked = await context.turns.run(checkedWhere(definition, where, typed, context));
-    const among = checked.conditions && anyOf(checked.conditions);
-    const order = schema.typedOrderBy(definition, orderBy);
-    const shape = first ? { order: typedOrder(definition, order), first } : undefined;
-    const windows = shape && windowSetOf(definition, checked, shape, context);
-    if (windows) checkWindowSets([windows, ...source.scopes.flatMap((other) => other.windows ?? [])]);
-    const window = windows ? undefined : shape;
-    const query = { where: checked.rest, ...(window && { orderBy: order, first: window.first + 1 }) };
-    const live = await context.turns.run(liveBy(definition, query, context, false, among));
-    for (const followed of live.sources) checkTrusted(followed.collection);
-    const isList = window !== undefined || live.sources.length > 0;
-    using _ = isList ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
-    if (!isList) context.replica.keepRuleHistory(collection);
-    const exact = !isList && start.kind === 'token' && start.token.isWhole ? start.token.version : undefined;
-    using _copy = exact ? await context.turns.run(preparedReturn(context, live.definition, exact)) : undefined;
-    const sight = sightOf(context, definition, query.where) + (among ? textOf(among) : '');
-    const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
-    const former = hasGrown
-      ? { ...hashesOf(scope, definition, { ...window, first: formerFirst }, sight), first: formerFirst }
-      : undefined;
-    const [filter, openList] = isList ? [undefined, live.open] : [live.definition.filter, undefined];
-    const hashes = hashesOf(scope, definition, shape, sight);
-    await source.add({ key, ...hashes, definition, filter, openList, window, windows, former }, start);
+    const scope = namedScope(input, plan, context);
+    if (fixed === undefined || scope.window !== undefined) await addByQuery(source, scope, start, request);
+    else await addCopy(source, { ...scope, filter: fixed.filter, openList: undefined }, start, request);
   } catch (error) {
-    throw scopeError(asError(error), key);
+    throw scopeError(asError(error), input.key);
   }
 }

@@ -24,17 +24,23 @@ interface Viewer {
   readonly replica: { readonly rights: Rights };
 }
 
+/** What a filter asks of each collection. The last query is of the scope's own documents. */
+export type ScopeQueries = readonly ReadFrom[];
+
 /** A hash of the sight. It reads no document, and leaves out the order and size of a window. */
-export function sightOf(viewer: Viewer, definition: CollectionDefinition, where: TypedInput | undefined): string {
-  const queries = queriesOf(viewer, definition, where);
+export function sightOf(viewer: Viewer, definition: CollectionDefinition, queries: ScopeQueries): string {
   const collections = new Set(queries.map(({ collection }) => collection));
   const documents = [...collections].map((collection) => documentSight(viewer, collection));
   const references = queries.length > 1 ? reverseReferencesAmong(viewer, collections) : [];
   return shortHash(textOf([queries, references, documents, conflictsPathOf(definition), fileNames(definition)]));
 }
 
-/** What a filter asks of each collection. The ids behind references are data, so their lists stay empty. */
-function queriesOf({ definitions }: Viewer, definition: CollectionDefinition, where: TypedInput | undefined) {
+/** The ids behind references are data, so their lists stay empty. @throws {BadUserInputError} */
+export function scopeQueriesOf(
+  definitions: Definitions,
+  definition: CollectionDefinition,
+  where: TypedInput | undefined,
+): ScopeQueries {
   const queries: ReadFrom[] = [];
   const matching = (collection: string, filter: Filter | undefined) => {
     queries.push({ collection, filter });

@@ -42,7 +42,7 @@ export interface SyncEvent {
   readonly included: readonly string[] | undefined;
   readonly expired: readonly string[] | undefined;
   readonly opening: Opening | undefined;
-  /** Whether it has few rows, and neither `hasMore`, `isLast`, `expired` nor `opening`. */
+  /** Whether it has few rows, and neither `hasMore`, `isLast` nor a manifest. */
   readonly isSmall?: boolean;
   readonly source: Pick<SyncSource, 'taken'>;
 }
@@ -98,7 +98,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.replica = replica;
     this.mode = mode;
     this.#disposed = disposed;
-    this.#turns = turns;
+    this.#turns = turns.forSubscription();
     this.#heap = heap;
     this.#opening = opening;
     this.#lost = lost;
@@ -319,7 +319,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
       included: this.#included,
       expired: this.#expired,
       opening: this.#opening,
-      isSmall: !this.#opening && !this.#expired && !isLast && this.#sentBytes <= smallBytes,
+      isSmall: !this.#opening?.manifest && !isLast && this.#sentBytes <= smallBytes,
       source: this,
     };
     this.#included = this.#expired = undefined;

@@ -9,11 +9,13 @@ import { each } from '../../replica/environment/turns.ts';
 import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Context } from '../context.ts';
 import { PrivateSource } from '../streams.ts';
+import { Absences } from './absences.ts';
 import { AwaitedTokens, type Standing, standingOf, verifiedStandingOf } from './device-versions.ts';
 import type { SyncMode } from './rows.ts';
-import { addScope, type Optional, type ScopeInput, type ScopeSchema } from './scope-input.ts';
+import { addScope, type Optional, type ScopeInput } from './scope-input.ts';
+import type { ScopeSchema } from './scope-plans.ts';
 import { type SyncEvent, SyncSource } from './sync-source.ts';
-import { decodeSyncToken } from './sync-token.ts';
+import { decodeSyncToken, type SyncToken } from './sync-token.ts';
 
 export interface SentOperationInput {
   readonly key: string;
@@ -82,7 +84,7 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   });
   if (source.isDeferred) return source;
   try {
-    for (const scope of args.scopes) await addScope(source, scope, after, context, schema);
+    await addScopes(source, args.scopes, after, context, schema);
     const lookUp = ({ key, since }: SentOperationInput) =>
       source.lookUp(storedKeyOf(principal, key), since == null ? undefined : Number(since));
     await turns.run(each(args.sent ?? [], lookUp, keysAtOnce));
@@ -92,6 +94,17 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   }
   if (name !== undefined) named.set(name, source);
   return source;
+}
+
+async function addScopes(
+  source: SyncSource,
+  scopes: readonly ScopeInput[],
+  after: SyncToken | undefined,
+  context: Context,
+  schema: ScopeSchema,
+): Promise<void> {
+  using absences = new Absences(context.replica);
+  for (const scope of scopes) await addScope(source, scope, { context, schema, after, absences });
 }
 
 /** V39. Waits for the versions that can still come. @throws {ReplicaBehindError} */
@@ -126,7 +139,7 @@ async function amend(given: string, args: SyncArguments, context: Context, schem
     throw refusal('a window in the order of a guarded field cannot join');
   named.delete(name);
   source.remove(without);
-  for (const scope of args.scopes) await addScope(source, scope, undefined, context, schema);
+  await addScopes(source, args.scopes, undefined, context, schema);
   if (!source.hasEnded) named.set(name, source);
   return new SyncSource(context, {
     client: undefined,

@@ -24,7 +24,16 @@ import { asksForExplain, type Explainer } from './explainer.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { findExecution, offer, type SharedExecution, tokenGap, withTokenGaps } from './shared-executions.ts';
 import { PartedEvent, PartedPayload } from './shared-parts.ts';
-import { filled, isSyncEvent, piecesOf, withGaps } from './sync-frames.ts';
+import {
+  type Frame,
+  filled,
+  frameNameOf,
+  frameOf,
+  framesOf,
+  isSyncEvent,
+  withEmptyLists,
+  withGaps,
+} from './sync-frames.ts';
 
 export interface EventServices extends Pick<RunnerOptions, 'replica' | 'rightsOf' | 'turns'> {
   readonly runner: Runner;
@@ -47,8 +56,8 @@ interface Executed {
 
 export class EventExecutor implements TopicExecutor {
   readonly #services: EventServices;
-  readonly #executed: Executed;
-  #syncPieces: readonly string[] | undefined;
+  #executed: Executed;
+  #syncFrame: Frame | undefined;
   #firstProfile: Profile | undefined;
   /** Stays until the next event, so that colleagues who open the same can find it. */
   first: SharedExecution | undefined;
@@ -80,8 +89,7 @@ export class EventExecutor implements TopicExecutor {
 
   /** Never fails. */
   execute(event: unknown): MaybePromise<Result | Payload> {
-    if (isSyncEvent(event) && !this.#executed.operation.runsCustomResolvers)
-      return event.isSmall ? this.#filled(event) : this.#parted(event);
+    if (isSyncEvent(event) && !this.#executed.operation.runsCustomResolvers) return this.#ofSync(event);
     if (!isLiveResult(event)) return this.#alone(event);
     if (event.loading !== undefined) {
       return event.loading.then(
@@ -94,16 +102,38 @@ export class EventExecutor implements TopicExecutor {
     return asked === undefined ? this.#alone(event) : this.#shared(asked, event, 0);
   }
 
-  #filled(event: SyncEvent): MaybePromise<Result | Payload> {
-    if (this.#syncPieces !== undefined) {
-      event.source.taken(event);
-      return new Payload({}, filled(this.#syncPieces, event));
-    }
+  #ofSync(event: SyncEvent): MaybePromise<Result | Payload> {
+    if (event.opening !== undefined) this.#forgetScopes();
+    // An explanation belongs to the first event alone, so it must not become part of a frame.
+    if (!event.isSmall || this.#firstProfile !== undefined) return this.#parted(event);
+    this.#syncFrame ??= this.#frames?.get(this.#frameName);
+    if (this.#syncFrame !== undefined) return this.#filled(this.#syncFrame, event);
     return chained(this.#showInTurn(withGaps(event)), (result) => {
       if (result.errors !== undefined) return this.#alone(event);
-      this.#syncPieces = piecesOf(result);
-      return this.#filled(event);
+      this.#syncFrame = frameOf(result);
+      this.#frames?.set(this.#frameName, this.#syncFrame);
+      return this.#filled(this.#syncFrame, event);
     });
+  }
+
+  #forgetScopes(): void {
+    const { request } = this.#executed;
+    this.#executed = { ...this.#executed, request: { ...request, variables: withEmptyLists(request.variables) } };
+  }
+
+  /** Undefined if the frame is this subscription's own: it has its warnings, and plugins may change it. */
+  get #frames(): ReturnType<typeof framesOf> | undefined {
+    const { operation, request, warnings } = this.#executed;
+    return warnings || request.ofPlugins ? undefined : framesOf(operation);
+  }
+
+  get #frameName(): string {
+    return frameNameOf(this.#executed.request.variables, this.#executed.hasToken);
+  }
+
+  #filled(frame: Frame, event: SyncEvent): Payload {
+    event.source.taken(event);
+    return new Payload({}, filled(frame, event));
   }
 
   #parted(event: SyncEvent): MaybePromise<Result | Payload> {

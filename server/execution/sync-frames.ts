@@ -1,15 +1,23 @@
 /**
  * Each device has its own scopes and token, so devices cannot share a payload (A36). But a small event of `sync` has
- * only scalars: it is executed once for a subscription, with gaps, and each later one fills these.
+ * only scalars: it is executed once for an operation, with gaps, and the events of all devices fill these (V229).
  */
+import { LRUCache } from 'lru-cache';
+import { memoized } from '../../common/memoized.ts';
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
 import { sharedJsonOf } from '../../resolvers/sync/shared-json.ts';
 import type { SyncEvent } from '../../resolvers/sync/sync-source.ts';
+import type { Operation } from '../operation/operation-cache.ts';
+import type { OperationRequest } from '../operation/request.ts';
 import { tokenGap } from './shared-executions.ts';
 
-const members = ['changes', 'token', 'syncToken', 'included'] as const;
+type Member = 'changes' | 'token' | 'syncToken' | 'included' | 'expired' | 'unreachable' | 'keySalt';
+type Variables = OperationRequest['variables'];
 
-const gapOf = (member: (typeof members)[number]) => tokenGap + member;
+/** Texts, with the name of a member between each two. */
+export type Frame = readonly string[];
+
+const gapOf = (member: Member) => tokenGap + member;
 
 const gaps = new RegExp(`\\[?"${tokenGap}(\\w+)"\\]?`);
 
@@ -18,24 +26,64 @@ export const isSyncEvent = (event: unknown): event is SyncEvent =>
 
 export const withGaps = (event: SyncEvent): object => ({
   ...event,
-  ...Object.fromEntries(members.map((member) => [member, gapOf(member)])),
+  changes: gapOf('changes'),
+  token: gapOf('token'),
+  syncToken: gapOf('syncToken'),
   included: [gapOf('included')],
+  expired: [gapOf('expired')],
+  opening: { keySalt: gapOf('keySalt'), unreachable: [gapOf('unreachable')] },
 });
 
-/** Texts, with the name of a member between each two. */
-export const piecesOf = (result: object): readonly string[] => JSON.stringify(result).split(gaps);
+export const frameOf = (result: object): Frame => JSON.stringify(result).split(gaps);
 
-export function filled(pieces: readonly string[], event: SyncEvent): string {
+/** The released clients need two or three for an operation. */
+const mostFrames = 8;
+
+/** By `frameNameOf`. */
+export const framesOf = memoized((_: Operation) => new LRUCache<string, Frame>({ max: mostFrames }));
+
+/** No field of an event has arguments, so only the conditions of `@skip` and `@include` shape its frame. */
+export function frameNameOf(variables: Variables, hasToken: boolean): string {
+  const conditions = Object.entries(variables ?? {}).filter(
+    ([, value]) => typeof value === 'boolean' || value === null,
+  );
+  return JSON.stringify([hasToken, conditions]);
+}
+
+/** An event reads no argument of `sync`, but its execution checks all variables. An empty list is valid, and small. */
+export function withEmptyLists(variables: Variables): Variables {
+  const entries = Object.entries(variables ?? {});
+  return Object.fromEntries(entries.map(([name, value]) => [name, Array.isArray(value) ? noItems : value]));
+}
+
+const noItems: readonly never[] = [];
+
+export function filled(pieces: Frame, event: SyncEvent): string {
   let json = pieces[0] ?? '';
   for (let place = 1; place < pieces.length; place += 2) json += memberJson(pieces[place], event) + pieces[place + 1];
   return json;
 }
 
 /** A token has no character that JSON escapes. */
-function memberJson(member: string | undefined, { changes, token, syncToken, included }: SyncEvent): string {
-  if (member === 'token') return `"${token}"`;
-  if (member === 'syncToken') return `"${syncToken}"`;
-  if (member === 'included') return included === undefined ? 'null' : JSON.stringify(included);
+function memberJson(member: string | undefined, event: SyncEvent): string {
+  switch (member) {
+    case 'token':
+    case 'syncToken':
+      return `"${event[member]}"`;
+    case 'included':
+    case 'expired':
+      return jsonOrNull(event[member]);
+    case 'unreachable':
+    case 'keySalt':
+      return jsonOrNull(event.opening?.[member]);
+    default:
+      return changesJson(event.changes);
+  }
+}
+
+const jsonOrNull = (value: unknown): string => (value === undefined ? 'null' : JSON.stringify(value));
+
+function changesJson(changes: readonly ScopeChange[]): string {
   let json = '';
   for (const change of changes) json += (json && ',') + changeJson(change);
   return `[${json}]`;

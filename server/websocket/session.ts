@@ -78,7 +78,7 @@ export class WebSocketSession implements Holder, Dismissible {
   #withManyDigits: string | undefined;
   /** The length of the current message. */
   #characters = 0;
-  /** The prepared operation of the current message, if it was parsed here. */
+  /** The prepared operation of the current message, if it was parsed here and is left to graphql-ws. */
   #asked: Asked | undefined;
   #visitor: Visitor | undefined;
   #isDismissed = false;
@@ -337,8 +337,10 @@ export class WebSocketSession implements Holder, Dismissible {
       return this.#open(id, context, () => intercept(request, transport, client));
     }
     const asked = this.#prepare(request);
-    this.#asked = asked;
-    if (!(asked instanceof Prepared) || !hasEvents(asked)) return false;
+    if (!(asked instanceof Prepared) || !hasEvents(asked)) {
+      this.#asked = asked;
+      return false;
+    }
     return this.#open(id, context, async () => {
       const result = await this.#subscribe(id, asked, context);
       return result instanceof Subscription ? result : { result, token: undefined };
