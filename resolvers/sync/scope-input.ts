@@ -7,6 +7,7 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { completeFilter } from '../../definitions/non-null.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../context.ts';
 import { prepare } from '../live.ts';
 import { liveBy } from '../typed/subscriptions.ts';
@@ -17,7 +18,7 @@ import { checkWindowSets } from './each-input.ts';
 import { scopeError } from './scope-error.ts';
 import type { CheckedScope, Start } from './scope-feed.ts';
 import { type ScopePlan, type ScopeSchema, scopePlanOf } from './scope-plans.ts';
-import { sightOf } from './scope-sight.ts';
+import type { Sights } from './scope-sight.ts';
 import type { SyncSource } from './sync-source.ts';
 import { decodeSyncToken, type ScopeHashes, type SyncToken, scopeHashCharacters } from './sync-token.ts';
 import type { Window } from './window-edits.ts';
@@ -43,6 +44,7 @@ export interface ScopeRequest {
   /** For a scope without a token of its own. */
   readonly after: SyncToken | undefined;
   readonly absences: Absences;
+  readonly sights: Sights;
 }
 
 function checkWindow({ orderBy, first }: ScopeInput): void {
@@ -93,61 +95,66 @@ function checkedDefinition({ key, collection }: ScopeInput, context: Context): C
 }
 
 /** The plan with the key of one device and the rights of its user. */
-function namedScope(scope: ScopeInput, plan: ScopePlan, context: Context): Omit<CheckedScope, 'filter' | 'openList'> {
-  const { key, formerFirst } = scope;
-  const { definition, among, shape, windows } = plan;
-  const window = windows ? undefined : shape;
-  const sight = sightOf(context, definition, plan.queries) + (among ? textOf(among) : '');
+function checkedScope(input: ScopeInput, plan: ScopePlan, edits: EditSource, sights: Sights): CheckedScope {
+  const { key, formerFirst } = input;
+  const { definition, among, shape, window, windows } = plan;
+  const { filter, openList } = edits;
+  const seen = sights.of(definition, plan.queries) + (among ? textOf(among) : '');
   const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
   const former = hasGrown
-    ? { ...hashesOf(scope, definition, { ...window, first: formerFirst }, sight), first: formerFirst }
+    ? { ...hashesOf(input, definition, { ...window, first: formerFirst }, seen), first: formerFirst }
     : undefined;
-  return { key, ...hashesOf(scope, definition, shape, sight), plan, definition, window, windows, former };
+  const { hash, sight } = hashesOf(input, definition, shape, seen);
+  return { key, hash, sight, plan, definition, filter, openList, window, windows, former };
 }
 
-/** For a scope whose edits come from a copy (A35). */
-async function addCopy(source: SyncSource, scope: CheckedScope, start: Start, request: ScopeRequest): Promise<void> {
-  const { replica, turns } = request.context;
-  const query = { collection: scope.definition.name, filter: scope.filter };
-  replica.keepRuleHistory(query.collection);
-  if (start.kind !== 'token' || !start.token.isWhole) return await source.add(scope, start);
-  const missed = await turns.run(request.absences.prepare(query, start.token.version));
-  await source.add(scope, { ...start, missed });
+/** Where the edits of a scope come from: a copy (A35) with a filter, or a live list. */
+interface EditSource extends Pick<CheckedScope, 'filter' | 'openList'> {
+  /** Makes the list fast to open, until it is disposed. */
+  readonly prepared?: Disposable;
 }
 
 /** For a single window, and for a filter that reads other documents with the user's rights. */
-async function addByQuery(
-  source: SyncSource,
-  scope: Omit<CheckedScope, 'filter' | 'openList'>,
-  start: Start,
-  request: ScopeRequest,
-): Promise<void> {
-  const { context } = request;
-  const { key, plan, window } = scope;
+async function personalEdits({ key }: ScopeInput, plan: ScopePlan, context: Context): Promise<EditSource> {
+  const { window } = plan;
   const query = { where: plan.where, ...(window && { orderBy: plan.orderBy, first: window.first + 1 }) };
   const live = await context.turns.run(liveBy(plan.definition, query, context, false, plan.among));
   for (const { collection } of live.sources) context.documents?.checkScope(context.principal, collection, key);
-  if (window === undefined && live.sources.length === 0)
-    return await addCopy(source, { ...scope, filter: live.definition.filter, openList: undefined }, start, request);
-  using _ = await prepare(context, context.replica.prepareLive(live.definition), live.sources);
-  await source.add({ ...scope, filter: undefined, openList: live.open }, start);
+  if (window === undefined && live.sources.length === 0) return { filter: live.definition.filter, openList: undefined };
+  const prepared = await prepare(context, context.replica.prepareLive(live.definition), live.sources);
+  return { filter: undefined, openList: live.open, prepared };
+}
+
+/** V120. @returns the start with what the user has missed, if the token can tell */
+function* preparedCopy({ definition, filter }: CheckedScope, start: Start, request: ScopeRequest): Steps<Start> {
+  const collection = definition.name;
+  request.context.replica.keepRuleHistory(collection);
+  if (start.kind !== 'token' || !start.token.isWhole) return start;
+  const { token } = start;
+  return { kind: 'token', token, missed: yield* request.absences.prepare({ collection, filter }, token.version) };
+}
+
+/** @throws {BadUserInputError} the order names a hidden field, or the sync would have too many windows */
+function checkWindows({ definition, windows }: ScopePlan, source: SyncSource): void {
+  if (windows === undefined) return;
+  checkQuery(source.replica.rights, { collection: definition.name, filter: undefined, order: windows.order });
+  checkWindowSets([windows, ...source.scopes.flatMap((other) => other.windows ?? [])]);
 }
 
 export async function addScope(source: SyncSource, input: ScopeInput, request: ScopeRequest): Promise<void> {
-  const { context, schema, after } = request;
+  const { context, schema, after, sights } = request;
   try {
     const definition = checkedDefinition(input, context);
     checkWindow(input);
     const start = await startOf(input, after, source, context);
     const plan = await context.turns.run(scopePlanOf(definition, input, context, schema));
-    const { windows, fixed } = plan;
-    if (windows) {
-      checkQuery(context.replica.rights, { collection: definition.name, filter: undefined, order: windows.order });
-      checkWindowSets([windows, ...source.scopes.flatMap((other) => other.windows ?? [])]);
-    }
-    const scope = namedScope(input, plan, context);
-    if (fixed === undefined || scope.window !== undefined) await addByQuery(source, scope, start, request);
-    else await addCopy(source, { ...scope, filter: fixed.filter, openList: undefined }, start, request);
+    checkWindows(plan, source);
+    const edits: EditSource = plan.copied
+      ? { filter: plan.copied.filter, openList: undefined }
+      : await personalEdits(input, plan, context);
+    using _ = edits.prepared;
+    const scope = checkedScope(input, plan, edits, sights);
+    await source.add(scope, scope.openList ? start : await context.turns.run(preparedCopy(scope, start, request)));
   } catch (error) {
     throw scopeError(asError(error), input.key);
   }

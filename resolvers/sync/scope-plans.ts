@@ -2,6 +2,7 @@
  * V225. The plan of a scope is all that follows from its collection, filter and order, whoever asks. Colleagues name
  *       the same scopes, so they share one plan for as long as one of their syncs holds it. A plan knows no rights.
  */
+import type { ReadFrom } from '../../access/rule-filter.ts';
 import { both } from '../../access/sight.ts';
 import { textOf } from '../../access/text.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -42,11 +43,13 @@ export interface ScopePlan {
   readonly among: Filter | undefined;
   /** The order and size of the window, or of each window. */
   readonly shape: Window | undefined;
+  /** The shape, without `$each`. */
+  readonly window: Window | undefined;
   /** Set with both `$each` and `first`. */
   readonly windows: WindowSet | undefined;
   readonly queries: ScopeQueries;
-  /** The whole filter. Undefined if it depends on other documents, which each user reads with their own rights. */
-  readonly fixed: { readonly filter: Filter | undefined } | undefined;
+  /** What a copy (A35) follows. Undefined for a single window, and if the filter depends on other documents. */
+  readonly copied: ReadFrom | undefined;
 }
 
 const plansIn = memoized((_schema: object) => new WeakValues<ScopePlan>());
@@ -87,6 +90,7 @@ function* newPlan(
   const queries = scopeQueriesOf(definitions, definition, where);
   const rest = queries.length === 1 ? queries[0] : undefined;
   const windows = shape && conditions && new WindowSet({ definitions, definition, where, rest, shape }, conditions);
-  const fixed = rest && { filter: both(among, rest.filter) };
-  return { definition, where, orderBy, among, shape, windows, queries, fixed };
+  const window = windows ? undefined : shape;
+  const copied = rest && !window ? { collection: definition.name, filter: both(among, rest.filter) } : undefined;
+  return { definition, where, orderBy, among, shape, window, windows, queries, copied };
 }

@@ -27,12 +27,28 @@ interface Viewer {
 /** What a filter asks of each collection. The last query is of the scope's own documents. */
 export type ScopeQueries = readonly ReadFrom[];
 
-/** A hash of the sight. It reads no document, and leaves out the order and size of a window. */
-export function sightOf(viewer: Viewer, definition: CollectionDefinition, queries: ScopeQueries): string {
-  const collections = new Set(queries.map(({ collection }) => collection));
-  const documents = [...collections].map((collection) => documentSight(viewer, collection));
-  const references = queries.length > 1 ? reverseReferencesAmong(viewer, collections) : [];
-  return shortHash(textOf([queries, references, documents, conflictsPathOf(definition), fileNames(definition)]));
+/** The sights of one user's scopes. Most scopes of a device are of a few collections, so it looks at each once. */
+export class Sights {
+  readonly #viewer: Viewer;
+  readonly #byCollection = new Map<string, readonly unknown[]>();
+
+  constructor(viewer: Viewer) {
+    this.#viewer = viewer;
+  }
+
+  /** A hash of the sight. It reads no document, and leaves out the order and size of a window. */
+  of(definition: CollectionDefinition, queries: ScopeQueries): string {
+    const collections = new Set(queries.map(({ collection }) => collection));
+    const documents = [...collections].map((collection) => this.#ofDocuments(collection));
+    const references = queries.length > 1 ? reverseReferencesAmong(this.#viewer, collections) : [];
+    return shortHash(textOf([queries, references, documents, conflictsPathOf(definition), fileNames(definition)]));
+  }
+
+  #ofDocuments(collection: string): readonly unknown[] {
+    const sight = this.#byCollection.get(collection) ?? documentSight(this.#viewer, collection);
+    this.#byCollection.set(collection, sight);
+    return sight;
+  }
 }
 
 /** The ids behind references are data, so their lists stay empty. @throws {BadUserInputError} */

@@ -14,6 +14,7 @@ import { AwaitedTokens, type Standing, standingOf, verifiedStandingOf } from './
 import type { SyncMode } from './rows.ts';
 import { addScope, type Optional, type ScopeInput } from './scope-input.ts';
 import type { ScopeSchema } from './scope-plans.ts';
+import { Sights } from './scope-sight.ts';
 import { type SyncEvent, SyncSource } from './sync-source.ts';
 import { decodeSyncToken, type SyncToken } from './sync-token.ts';
 
@@ -104,7 +105,8 @@ async function addScopes(
   schema: ScopeSchema,
 ): Promise<void> {
   using absences = new Absences(context.replica);
-  for (const scope of scopes) await addScope(source, scope, { context, schema, after, absences });
+  const request = { context, schema, after, absences, sights: new Sights(context) };
+  for (const scope of scopes) await addScope(source, scope, request);
 }
 
 /** V39. Waits for the versions that can still come. @throws {ReplicaBehindError} */

@@ -9,7 +9,7 @@ import { syncDocument } from '../../../../common/sync-documents.ts';
 import { checkDefinitions } from '../../../../definitions/check.ts';
 import { defineCollections } from '../../../../definitions/language.ts';
 import type { ScopeChange } from '../../../../resolvers/sync/rows.ts';
-import { scopeQueriesOf, sightOf } from '../../../../resolvers/sync/scope-sight.ts';
+import { Sights, scopeQueriesOf } from '../../../../resolvers/sync/scope-sight.ts';
 import { temporaryFolder } from '../../../replica/replicas.ts';
 import { adminSecret, bearer, tokenOf } from '../../../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../../../servers/tideline.ts';
@@ -48,7 +48,10 @@ function sightsIn(changes: readonly Change[]): readonly string[] {
   return scopes.map(({ collection, where }) => {
     const definition = definitions.get(collection);
     invariant(definition !== undefined, 'each release has the collections of the scopes');
-    return sightOf({ definitions, replica: { rights } }, definition, scopeQueriesOf(definitions, definition, where));
+    return new Sights({ definitions, replica: { rights } }).of(
+      definition,
+      scopeQueriesOf(definitions, definition, where),
+    );
   });
 }
 
