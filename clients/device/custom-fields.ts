@@ -21,6 +21,7 @@ import { readTools, type SharedResolver } from '../../resolvers/typed/shared-too
 import type { Api } from './api.ts';
 import { AppCall, failureOf } from './app-code.ts';
 import { type Resolver, resolvers } from './bindings.ts';
+import { LocalReader } from './reader.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { noteUnnumbered } from './unnumbered.ts';
 import { countAnswers } from './values/counts.ts';
@@ -87,6 +88,7 @@ function resolverOf(
   return (parent, args, context) => {
     if (foreign) throw foreign;
     noteUnnumbered(context.reader, parent);
+    if (context.reader instanceof LocalReader) context.reader.reads.hasAppCode = true;
     const value =
       property === undefined
         ? new AppCall(api, context.reader).run(name, toolsIn(context), (tools) =>

@@ -125,7 +125,12 @@ export interface Uncovered {
   readonly reasons?: readonly string[];
 }
 
-export type LocalAnswer = { readonly kind: 'answered'; readonly result: FormattedExecutionResult } | Uncovered;
+export interface Answered {
+  readonly kind: 'answered';
+  readonly result: FormattedExecutionResult;
+}
+
+export type LocalAnswer = Answered | Uncovered;
 
 /** What a mutation would do on top of what is shown. */
 export interface Trial {

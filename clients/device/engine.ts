@@ -27,7 +27,8 @@ import type {
 import type { EngineExtension } from './extension.ts';
 import { footprintOf, namedIn } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
-import type { Version } from './layer.ts';
+import { LastTrial } from './last-trial.ts';
+import { Layer, type Version } from './layer.ts';
 import { MutationRun } from './mutation.ts';
 import type { Need } from './needs/needs.ts';
 import type { Survey, surveyOf } from './needs/survey.ts';
@@ -74,6 +75,12 @@ const outlineOf = ({ key, collection, where, orderBy, first, edge }: LoadedScope
 
 const declaredOutlineOf = (scopes: readonly LoadedScope[]) => scopes.filter((one) => !one.isDerived).map(outlineOf);
 
+/** The former scopes that have gone or changed. An answer may have relied on them. */
+function lostScopes(former: readonly LoadedScope[], scopes: readonly LoadedScope[]): readonly LoadedScope[] {
+  const outlines = new Map(scopes.map((scope, place) => [scope.key ?? place, outlineOf(scope)]));
+  return former.filter((scope, place) => !sameJson(outlineOf(scope), outlines.get(scope.key ?? place)));
+}
+
 /** A survey's first run may scan for so many steps. */
 const surveySteps = 16;
 
@@ -91,6 +98,8 @@ export class Engine implements LocalEngine {
   #watches = new Watches(this.#source);
   #scopes: readonly LoadedScope[] = [];
   #ground: Ground;
+  /** Undefined once the rows or the scopes have changed. */
+  #lastTrial: LastTrial | undefined;
   /** Those since `takeChanges`. They touch all until its first call, and so cost nothing without `autoSync`. */
   #changes = new Changes();
   readonly #confirmed: Evidence = {
@@ -128,11 +137,16 @@ export class Engine implements LocalEngine {
     this.#scopes = scopes;
     const rows = [...(update.rows ?? []), ...changedEdges(former, scopes)];
     if (rows.length > manyChanges) this.#store.dropIdleViews(this.#watches.reads());
+    if (hasOtherScopes || rows.length > 0) this.#lastTrial = undefined;
     const changes = this.#store.update({ ...update, rows }, hasOtherScopes);
+    this.#lastTrial = undefined;
     this.#changes.addAll(changes);
     if (hasOtherScopes && !sameJson(declaredOutlineOf(scopes), declaredOutlineOf(former))) this.#changes.touchAll();
-    if (hasOtherScopes) changes.touchAll();
-    if (!changes.isEmpty) this.#watches.show(changes);
+    if (hasOtherScopes) {
+      for (const { collection } of lostScopes(former, scopes)) changes.touchCollection(collection);
+      this.#watches.noticeScopes();
+    }
+    if (hasOtherScopes || !changes.isEmpty) this.#watches.show(changes);
   }
 
   /** Call it before the first query. */
@@ -220,6 +234,8 @@ export class Engine implements LocalEngine {
     const run = this.#runOf(operation, this.#store);
     if (!(run instanceof MutationRun)) return { kind: 'direct', result: run };
     const tried = run.trial();
+    const hasSucceeded = tried.kind === 'answered' && tried.result.errors === undefined;
+    this.#lastTrial = hasSucceeded ? new LastTrial(operation, tried, run.effect()) : undefined;
     const replaced = this.#replacedValuesOf?.(run.replaced, this.#store);
     // The device cannot tell which rows a filter or a cascade reaches if it lacks some of them.
     const isBlind = tried.kind === 'uncovered' && this.lenientKeysOf(operation).length > 0;
@@ -300,6 +316,9 @@ export class Engine implements LocalEngine {
   }
 
   #replay(operation: QueuedOperation, over: Version): Effect {
+    const isOverShownRows = !(over instanceof Layer) || over.writes.isEmpty;
+    const known = isOverShownRows ? this.#lastTrial?.effectOf(operation) : undefined;
+    if (known) return known;
     const run = this.#runOf(operation, over);
     return run instanceof MutationRun ? run.replay() : { reads: new Reads(), writes: new ByDocument() };
   }

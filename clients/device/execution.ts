@@ -9,20 +9,35 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { ResolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { entryOf } from './keyed.ts';
+import { Paused } from './pace.ts';
 import type { PlannedField, SelectedField, Shape } from './plan.ts';
 import type { LocalReader } from './reader.ts';
 import { Reads } from './reads.ts';
 import { NotSyncedError, plainError } from './results.ts';
-import { Row } from './row.ts';
+import { Row, type Slot } from './row.ts';
 
 type Data = Record<string, unknown>;
 type Fields = readonly PlannedField[];
 
-/** What a watch has made of documents. Without reads, the data depends on the document alone. */
-export type Memory = Map<
-  Fields,
-  WeakMap<StoredDocument, { readonly data: Data | null; readonly reads: Reads | undefined }>
->;
+interface MadeDocument {
+  readonly data: Data | null;
+  /** Undefined if the data depends on the document alone. */
+  readonly reads: Reads | undefined;
+}
+
+/** What a watch has made of documents. */
+export class Memory {
+  readonly documents = new Map<Fields, WeakMap<StoredDocument, MadeDocument>>();
+  /** The number of objects that all runs have made. The watch holds no more than these. */
+  size = 0;
+}
+
+/** A document that lies within no other one, at its place in a result. */
+export interface PlacedDocument extends MadeDocument {
+  readonly path: readonly (string | number)[];
+  readonly fields: Fields;
+  readonly typed: TypedDocument;
+}
 
 /** A field that the device cannot answer. It is null in the data, also if it is required. */
 export interface Hole {
@@ -53,8 +68,7 @@ const typedOf = (value: unknown): TypedDocument | undefined =>
   value instanceof ResolverDocument ? ResolverDocument.typed(value) : isTyped(value) ? value : undefined;
 
 export class Execution {
-  /** Learns what is shown of each document that is within no other one. */
-  onDocument: ((id: string, data: unknown) => void) | undefined;
+  readonly documents: PlacedDocument[] = [];
   /** If set, a field that throws NotSyncedError is noted here, and the run goes on. */
   holes: Hole[] | undefined;
   protected readonly errors: GraphQLFormattedError[] = [];
@@ -74,9 +88,27 @@ export class Execution {
     return this.errors.length === 0 ? { data } : { data, errors: this.errors };
   }
 
+  /**
+   * Resolves one document of a former result.
+   * @returns undefined if anything fails, because only a whole run can tell what the result is then @throws {Paused}
+   */
+  again({ path, fields, typed: { definition } }: PlacedDocument, document: Slot): PlacedDocument | undefined {
+    if (!document) return undefined;
+    const typed = { definition, document };
+    this.#within = typed;
+    try {
+      const data = this.document(fields, typed);
+      return this.errors.length === 0 ? this.#placed(path, fields, typed, data) : undefined;
+    } catch (error) {
+      if (error instanceof Paused) throw error;
+      return undefined;
+    }
+  }
+
   /** Null if a required field has failed. */
   protected object(fields: Fields, parent: unknown): Data | null {
     const data: Data = {};
+    if (this.#memory) this.#memory.size += 1;
     for (const field of fields) {
       this.path.push(field.key);
       const value = this.field(field, parent);
@@ -132,10 +164,14 @@ export class Execution {
         this.#within = typed;
         const data = this.document(shape.fields, typed);
         this.#within = outer;
-        if (outer === undefined) this.onDocument?.(typed.document.id, data);
+        if (outer === undefined) this.documents.push(this.#placed([...this.path], shape.fields, typed, data));
         return data;
       }
     }
+  }
+
+  #placed(path: PlacedDocument['path'], fields: Fields, typed: TypedDocument, data: Data | null): PlacedDocument {
+    return { path, fields, typed, data, reads: this.#memory?.documents.get(fields)?.get(typed.document)?.reads };
   }
 
   /** An app's resolver has returned what its type does not allow. The server then gets to answer. */
@@ -158,7 +194,7 @@ export class Execution {
 
   protected document(fields: Fields, typed: TypedDocument): Data | null {
     if (this.#memory === undefined) return this.object(fields, typed);
-    const made = entryOf(this.#memory, fields, () => new WeakMap());
+    const made = entryOf(this.#memory.documents, fields, () => new WeakMap());
     const [known, outer] = [made.get(typed.document), this.#reader.reads];
     if (known && (known.reads ?? outer).round === outer.round) {
       if (known.reads) outer.parts.push(known.reads);

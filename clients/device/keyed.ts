@@ -13,6 +13,11 @@ export function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, make: () => 
 export class ByDocument<Value> {
   readonly #collections = new Map<string, Map<string, Value>>();
 
+  get isEmpty(): boolean {
+    for (const values of this.#collections.values()) if (values.size > 0) return false;
+    return true;
+  }
+
   /** By id. */
   in(collection: string): Map<string, Value> {
     return entryOf(this.#collections, collection, () => new Map());

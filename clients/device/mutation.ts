@@ -19,6 +19,7 @@ import { keyOf } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
+import { Reads } from './reads.ts';
 import { holeError, NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
 import { RowNumbers } from './row-numbers.ts';
@@ -93,16 +94,22 @@ export class MutationRun implements SharedTransaction {
   }
 
   replay(): Effect {
-    const writes = new ByDocument<Slot>();
     try {
       for (const field of this.#plan.fields) this.#write(field);
       this.#writer.commit();
       this.#writer.dropGuesses();
-      // A copy, as a resolver may keep its tools.
-      this.#writer.writes.each((collection, id, slot) => writes.in(collection).set(id, slot));
+      return this.effect();
     } catch {
       // The operation has no effect here. The server decides about it.
+      return { ...this.effect(), writes: new ByDocument() };
     }
+  }
+
+  /** Of a run that has succeeded. */
+  effect(): Effect {
+    // A copy, as a resolver may keep its tools.
+    const writes = new ByDocument<Slot>();
+    this.#writer.writes.each((collection, id, slot) => writes.in(collection).set(id, slot));
     return { reads: this.#writer.reads, writes, replaced: this.replaced };
   }
 
@@ -175,6 +182,9 @@ export class MutationRun implements SharedTransaction {
     const nothing = { data: { [field.key]: null } };
     if (custom?.isGuess && value == null) return nothing;
     if (custom?.isGuess) guessing.add(this.#writer.context);
+    // The writes do not depend on what the selection reads.
+    const { reads } = this.#writer;
+    this.#writer.reads = new Reads();
     try {
       if (value instanceof NotSyncedError) throw value;
       const result = this.#executed(field, value);
@@ -187,6 +197,7 @@ export class MutationRun implements SharedTransaction {
       return nothing;
     } finally {
       guessing.delete(this.#writer.context);
+      this.#writer.reads = reads;
     }
   }
 

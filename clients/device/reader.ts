@@ -107,10 +107,10 @@ export class LocalReader implements SharedReader, Evidence {
   }
 
   page(request: PageRequest): Steps<Page> {
-    const { collection, filter, order } = request;
+    const { collection, filter } = request;
     const cut = this.cutOf(request);
     if (!this.ground.coverage.covers(collection, filter, this)) return done(this.#pageInWindow(request, cut));
-    return done(this.view(collection, SortedView, filter, order).page(cut));
+    return done(this.#pageOfRows(request, cut));
   }
 
   *matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
@@ -205,17 +205,23 @@ export class LocalReader implements SharedReader, Evidence {
 
   /** A page as each of the windows that may have it sees it. */
   protected *windowReads(request: PageRequest, cut: PageCut): Generator<WindowRead> {
-    const { collection, filter, order } = request;
+    const { collection, filter } = request;
     let page: Page | undefined;
     for (const edge of this.ground.coverage.edgesFor(request, this)) {
-      page ??= this.view(collection, SortedView, filter, order).page(cut);
+      page ??= this.#pageOfRows(request, cut);
       const hasEdge = this.slot(collection, edge.id) !== undefined;
       yield { edge, cut, page, hasEdge, hasAllMatches: edge.window.isWithin(filter) };
     }
   }
 
+  #pageOfRows({ collection, filter, order }: PageRequest, cut: PageCut): Page {
+    const view = this.ground.version.rows(collection).view(SortedView, filter, order);
+    this.reads.scans.push({ collection, filter, isMatch: view.matches.isMatch, haveSameKeys: view.haveSameKeys });
+    return view.page(cut);
+  }
+
   #pageInWindow(request: PageRequest, cut: PageCut): Page {
-    const { collection, filter, order } = request;
+    const { collection, filter } = request;
     const { coverage } = this.ground;
     const miss = (window?: string) => this.miss(coverage.missing(collection, filter, window));
     // A window with just these matches, and then the larger window, knows best whether a further page exists.
@@ -243,8 +249,7 @@ export class LocalReader implements SharedReader, Evidence {
     shortage.isShort = short !== undefined;
     if (short) return short;
     // Any row shows whether the selection needs the server anyway.
-    const { documents } =
-      page.documents.length > 0 ? page : this.view(collection, SortedView, filter, order).page(firstRow);
+    const { documents } = page.documents.length > 0 ? page : this.#pageOfRows(request, firstRow);
     return { ...page, documents, totalCount: () => miss() };
   }
 }

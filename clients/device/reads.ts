@@ -1,52 +1,104 @@
 /** What a result was made from, and whether changes touch that. */
 import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
 import { entryOf } from './keyed.ts';
-import type { Row, Slot } from './row.ts';
+import type { Change, Row, Slot } from './row.ts';
 
-/** To test more changes against all reads would take longer than to run everything again. */
+/** To test more changes against all reads would take longer than to run the reads of their collections again. */
 const mostChanges = 500;
 
 export class Changes {
-  /** By collection: the former and the present rows. */
-  readonly #rows = new Map<string, Row[]>();
+  /** By collection. */
+  readonly #rows = new Map<string, Change[]>();
   /** Of all collections: an id that two of them have only causes a needless run. */
   readonly #ids = new Set<string>();
-  #count = 0;
+  /** The collections in which any read may be touched. */
+  readonly #collections = new Set<string>();
+  #size = 0;
+  #touchesAll = false;
+
+  /** The number of changes that are listed one by one. */
+  get size(): number {
+    return this.#size;
+  }
 
   get isEmpty(): boolean {
-    return this.#count === 0;
+    return this.#size + this.#collections.size === 0 && !this.#touchesAll;
+  }
+
+  /** Whether a further change touches its whole collection. */
+  get isFull(): boolean {
+    return this.#size >= mostChanges;
   }
 
   get touchesAll(): boolean {
-    return this.#count > mostChanges;
+    return this.#touchesAll;
   }
 
   touchAll(): void {
-    this.#count = Number.POSITIVE_INFINITY;
+    this.#touchesAll = true;
+  }
+
+  touchCollection(collection: string): void {
+    this.#collections.add(collection);
   }
 
   add(collection: string, id: string, before?: Slot, after?: Slot): void {
-    this.#count += 1;
-    if (this.touchesAll) return;
-    this.#ids.add(id);
-    const rows = entryOf(this.#rows, collection, () => []);
-    if (before) rows.push(before);
-    if (after) rows.push(after);
+    if (this.isFull) this.touchCollection(collection);
+    else this.#list(collection, id, before, after);
   }
 
   addAll(others: Changes): void {
-    this.#count += others.#count;
-    if (this.touchesAll) return;
+    this.#touchesAll ||= others.#touchesAll;
+    if (this.#touchesAll || others.isEmpty) return;
+    for (const collection of others.#collections) this.touchCollection(collection);
+    if (this.#size + others.#size > mostChanges) {
+      for (const collection of others.#rows.keys()) this.touchCollection(collection);
+      return;
+    }
+    this.#size += others.#size;
     for (const id of others.#ids) this.#ids.add(id);
     for (const [collection, rows] of others.#rows) entryOf(this.#rows, collection, () => []).push(...rows);
   }
 
   touches(scans: readonly Scan[], ids: readonly IdRead[] = []): boolean {
-    if (this.touchesAll) return scans.length + ids.length > 0;
-    for (const { id } of ids) if (this.#ids.has(id)) return true;
-    for (const { collection, isMatch } of scans) if (this.#rows.get(collection)?.some(isMatch)) return true;
+    return this.#reaches(scans, ids, concerns);
+  }
+
+  /** V217. Whether more than the documents within a result may have changed. It ignores the parts of the reads. */
+  rearranges({ scans, ids, hasAppCode }: Reads): boolean {
+    return this.#reaches(scans, ids, hasAppCode ? concerns : moves);
+  }
+
+  /** Whether a listed change is of a document with this id. */
+  names(id: string): boolean {
+    return this.#ids.has(id);
+  }
+
+  #reaches(scans: readonly Scan[], ids: readonly IdRead[], test: typeof concerns): boolean {
+    if (this.#touchesAll) return scans.length + ids.length > 0;
+    for (const { collection, id } of ids) if (this.#ids.has(id) || this.#collections.has(collection)) return true;
+    for (const scan of scans) {
+      if (this.#collections.has(scan.collection)) return true;
+      if (this.#rows.get(scan.collection)?.some((change) => test(change, scan))) return true;
+    }
     return false;
   }
+
+  #list(collection: string, id: string, before: Slot, after: Slot): void {
+    this.#size += 1;
+    this.#ids.add(id);
+    entryOf(this.#rows, collection, () => []).push({ before, after });
+  }
+}
+
+const concerns = ({ before, after }: Change, { isMatch }: Scan): boolean =>
+  Boolean((before && isMatch(before)) || (after && isMatch(after)));
+
+/** Whether a row enters the matches, leaves them, or may take another place among them. */
+function moves(change: Change, scan: Scan): boolean {
+  const { before, after } = change;
+  if (!before || !after || !scan.haveSameKeys?.(before, after)) return concerns(change, scan);
+  return scan.isMatch(before) !== scan.isMatch(after);
 }
 
 export interface IdRead {
@@ -58,6 +110,8 @@ export interface Scan {
   readonly collection: string;
   readonly filter?: Filter | undefined;
   readonly isMatch: Predicate;
+  /** Set for a page, which depends only on which rows match, and on their keys in its order. */
+  readonly haveSameKeys?: (before: Row, after: Row) => boolean;
 }
 
 export class Reads {
@@ -67,6 +121,8 @@ export class Reads {
   readonly parts: Reads[] = [];
   /** The last round of changes after which the result was known to hold. */
   round: number;
+  /** Whether a resolver of the app has run, which may look at any field of the rows of a page. */
+  hasAppCode = false;
 
   constructor(round = 0) {
     this.round = round;
@@ -83,6 +139,10 @@ export class Reads {
     for (const part of this.parts) if (!part.survives(changes, round)) holds = false;
     if (holds) this.round = round;
     return holds;
+  }
+
+  withoutParts(round: number): Reads {
+    return Object.assign(new Reads(round), { ids: this.ids, scans: this.scans, hasAppCode: this.hasAppCode });
   }
 
   addScansTo(predicates: Set<Predicate>): void {

@@ -75,10 +75,18 @@ export class WrittenRow extends Row {
 /** Null: a queued operation has removed the document. Undefined: the device has no such row. */
 export type Slot = Row | null | undefined;
 
+/** What one document was, and what it is now. */
+export interface Change {
+  readonly before: Slot;
+  readonly after: Slot;
+}
+
 /** An index or a view: it is made by a scan, and then kept up to date by each change. */
 export interface Follower {
   add(row: Row): void;
   remove(row: Row): void;
+  /** A quicker way to remove a row and add its next version. @returns false, and does nothing, if it has none */
+  replace?(before: Row, after: Row): boolean;
 }
 
 export const isGenerated = (slot: Slot): boolean => slot instanceof WrittenRow && slot.isGenerated;

@@ -80,6 +80,13 @@ export class Run implements Follower {
     else this.#after -= 1;
   }
 
+  /** For two versions of a document that have the same keys. */
+  swap(before: Row, after: Row): void {
+    const match = this.#ordering.rank(after);
+    const place = this.#placeOf((other) => this.#ordering.compare(other, match) < 0);
+    if (this.#matches[place]?.document === before) this.#matches[place] = match;
+  }
+
   covers({ point, behind, ahead }: Reach): boolean {
     const place = this.#placeOf(point);
     return (this.#before === 0 || place >= behind) && (this.#after === 0 || this.length - place >= ahead);

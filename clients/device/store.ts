@@ -124,7 +124,7 @@ export class Store implements Version {
 
   #confirm([collection, id, synced]: RowUpdate, shown: Changes, dirty: Changes): void {
     const row = synced && new ConfirmedRow(collection, id, synced);
-    const before = dirty.touchesAll ? undefined : this.confirmed(collection, id);
+    const before = dirty.isFull ? undefined : this.confirmed(collection, id);
     // A row comes again when it enters or leaves a further scope.
     if (synced && before instanceof ConfirmedRow && before.isOf(synced)) return;
     const beneath = this.#beneath.in(collection);

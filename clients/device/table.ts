@@ -13,7 +13,7 @@ import { entryOf } from './keyed.ts';
 import { boundsOf } from './needs/bounds.ts';
 import type { Pace } from './pace.ts';
 import { RangeIndex } from './range-index.ts';
-import type { Follower, Row, Slot } from './row.ts';
+import type { Change, Follower, Row, Slot } from './row.ts';
 import { type Matches, matchesAmong, type View, type ViewClass } from './views.ts';
 import { WordIndex } from './word-index.ts';
 
@@ -30,11 +30,6 @@ const fewRows = 32;
 
 /** A search among so few rows splits their texts, and needs no index of all. */
 const fewTexts = 256;
-
-interface Change {
-  readonly before: Slot;
-  readonly after: Slot;
-}
 
 /** The indexes of one kind, by name. Reads that need the same index share its steps. */
 class Indexes<Index> {
@@ -224,6 +219,9 @@ function searchIn(filter: Filter | undefined): Path | undefined {
 }
 
 function follow(follower: Follower, { before, after }: Change, isMatch: Predicate = always): void {
-  if (before && isMatch(before)) follower.remove(before);
-  if (after && isMatch(after)) follower.add(after);
+  const removed = before && isMatch(before) && before;
+  const added = after && isMatch(after) && after;
+  if (removed && added && follower.replace?.(removed, added)) return;
+  if (removed) follower.remove(removed);
+  if (added) follower.add(added);
 }

@@ -1,7 +1,7 @@
 /** Views of the matches of a filter. A table keeps the large ones up to date by each change. */
 import { atOnce, done, type Steps } from '../../replica/environment/turns.ts';
 import type { Predicate } from '../../replica/query/filters/filter.ts';
-import { compileKeys, compileRankedOrder, type OrderField } from '../../replica/query/filters/order.ts';
+import { compileKeys, compileRankedOrder, type OrderField, type OrderKeys } from '../../replica/query/filters/order.ts';
 import { compileCursorOrder } from '../../replica/query/pages/cursor.ts';
 import type { Page, PageCut } from '../../replica/query/pages/page-request.ts';
 import type { Follower, Row } from './row.ts';
@@ -38,8 +38,15 @@ const spare = 256;
 const beforeAll: Point = () => false;
 const afterAll: Point = () => true;
 
+const sameKeysBy = (keysOf: (row: Row) => OrderKeys) => (before: Row, after: Row) => {
+  const keys = keysOf(after);
+  return keysOf(before).every((key, at) => key === keys[at]);
+};
+
 export class SortedView implements View {
   readonly matches: Matches;
+  /** Whether two versions of a document have the same place in the order, and the same cursor. */
+  readonly haveSameKeys: (before: Row, after: Row) => boolean;
   readonly #order: readonly OrderField[];
   readonly #ordering: Ordering;
   #runs: readonly Run[] = [];
@@ -47,6 +54,7 @@ export class SortedView implements View {
   constructor(matches: Matches, order: readonly OrderField[]) {
     const keysOf = compileKeys(order);
     this.matches = matches;
+    this.haveSameKeys = sameKeysBy(keysOf);
     this.#order = order;
     this.#ordering = { rank: (document) => ({ document, keys: keysOf(document) }), compare: compileRankedOrder(order) };
   }
@@ -57,6 +65,12 @@ export class SortedView implements View {
 
   remove(match: Row): void {
     for (const run of this.#runs) run.remove(match);
+  }
+
+  replace(before: Row, after: Row): boolean {
+    if (!this.haveSameKeys(before, after)) return false;
+    for (const run of this.#runs) run.swap(before, after);
+    return true;
   }
 
   /** L9. */

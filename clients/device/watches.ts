@@ -2,6 +2,7 @@
 import type { FormattedExecutionResult } from 'graphql';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { LocalAnswer, LocalRequest, StepRunner } from './engine-types.ts';
+import { LeftWatches } from './left-watches.ts';
 import { Paused } from './pace.ts';
 import { Plan } from './plan.ts';
 import type { Ground } from './reader.ts';
@@ -28,6 +29,7 @@ const firstSteps = 16;
 
 export class Watches {
   readonly #entries = new Set<Entry>();
+  #left = new LeftWatches();
   #source: WatchSource;
 
   constructor(source: WatchSource) {
@@ -42,12 +44,20 @@ export class Watches {
   open(request: LocalRequest, listener: Entry['listener'], run: StepRunner): () => void {
     const entry = this.#add(request, listener);
     run(this.#begin(entry));
-    return () => void this.#entries.delete(entry);
+    return () => {
+      if (this.#entries.delete(entry)) this.#left.add(entry.watch);
+    };
+  }
+
+  /** Call `show` next. */
+  noticeScopes(): void {
+    for (const { watch } of this.#entries) watch.noticeScopes();
   }
 
   show(changes: Changes): void {
     // All watches learn of the changes first, as a listener may cause further ones.
     for (const { watch } of this.#entries) watch.notice(changes);
+    this.#left.notice(changes);
     for (const entry of this.#entries) if (entry.hasAnswered) tell(entry, entry.watch.next(this.#source.ground()));
     this.#source.store.sweep(this.reads());
   }
@@ -71,6 +81,8 @@ export class Watches {
     if (source.ground().api !== this.#source.ground().api)
       for (const entry of this.#entries) entry.watch = new Watch(source.planOf(entry.request), entry.request);
     this.#source = source;
+    // Their results would keep the rows of the former engine in memory.
+    this.#left = new LeftWatches();
     const changes = new Changes();
     changes.touchAll();
     this.show(changes);
@@ -78,6 +90,7 @@ export class Watches {
 
   /** V98. The engine now knows further fields and faults. A watch that these do not concern keeps its state. */
   planAgain(): void {
+    this.#left = new LeftWatches();
     for (const entry of this.#entries) {
       const plan = this.#source.planOf(entry.request);
       if (entry.watch.lacksResolvers || !(plan instanceof Plan)) entry.watch = new Watch(plan, entry.request);
@@ -86,7 +99,8 @@ export class Watches {
   }
 
   #add(request: LocalRequest, listener: Entry['listener']): Entry {
-    const entry = { request, listener, watch: new Watch(this.#source.planOf(request), request), hasAnswered: false };
+    const watch = this.#left.take(request) ?? new Watch(this.#source.planOf(request), request);
+    const entry = { request, listener, watch, hasAnswered: false };
     this.#entries.add(entry);
     return entry;
   }
@@ -98,7 +112,7 @@ export class Watches {
       const outcome = store.pace.within(steps, () => entry.watch.next(ground()));
       if (!(outcome instanceof Paused)) {
         entry.hasAnswered = true;
-        tell(entry, outcome);
+        tell(entry, entry.watch.last);
         return store.sweep(this.reads());
       }
       try {

@@ -83,6 +83,13 @@ export const autoSyncLimits = {
   variants: 8,
 } as const;
 
+/** The limits of the ended watches that a tab keeps in memory, for a return to their screens. */
+export const leftWatchLimits = {
+  watches: 100,
+  /** The objects that their results have had, and the rows that have changed since. Each takes some hundred bytes. */
+  objects: 20_000,
+} as const;
+
 /** The limits of the rows that a device keeps after its site has lost them. */
 export const lostRowLimits = {
   /** Of one user. Each tab holds them in memory. */

@@ -92,6 +92,7 @@ export class KeptQueries {
   /** The keys that other tabs have changed since a read began, whose result may be older. */
   #heardDuringRead: Set<string> | undefined;
   #lastUse = 0;
+  #useTimer: ReturnType<typeof setTimeout> | undefined;
   #hasLoadFailed = false;
 
   constructor(options: KeptQueriesOptions) {
@@ -146,7 +147,7 @@ export class KeptQueries {
       const needsPlan = !this.all.has(key) || Object.keys(this.failures).length > 0;
       this.all.set(key, { ...query, usedAt: this.#lastUse });
       if (needsPlan) this.#save(key);
-      else this.#saveQuietly(key);
+      else this.#saveUse(key);
     };
     count(1);
     return () => count(-1);
@@ -194,6 +195,15 @@ export class KeptQueries {
   #saveQuietly(...keys: readonly string[]): void {
     for (const key of keys) this.#unsaved.add(key);
     void this.saved();
+  }
+
+  /** A navigation ends some uses and begins others. They share one transaction, for which no result waits. */
+  #saveUse(key: string): void {
+    this.#unsaved.add(key);
+    this.#useTimer ??= setTimeout(() => {
+      this.#useTimer = undefined;
+      void this.saved();
+    });
   }
 
   /** Deletions have a transaction of their own, because a full storage still takes one that writes nothing. */

@@ -1,0 +1,32 @@
+/** V218. A mutation is tried, and then queued at once. Its first replay would only repeat the trial. */
+import type { QueuedOperation, Trial } from './engine-types.ts';
+import { sameJson } from './results.ts';
+import type { Effect } from './store.ts';
+
+/** All but the document that decides what an operation writes. */
+const inputsOf = ({ operationName, variables, seed, writtenAt, matched, numbers, files }: QueuedOperation) => [
+  operationName,
+  variables,
+  seed,
+  writtenAt,
+  matched,
+  numbers,
+  files,
+];
+
+export class LastTrial {
+  readonly #operation: QueuedOperation;
+  readonly #effect: Effect;
+
+  constructor(tried: QueuedOperation, { matched, numbers }: Trial, effect: Effect) {
+    this.#operation = { ...tried, matched, numbers };
+    this.#effect = effect;
+  }
+
+  /** For a replay over the very rows of the trial. @returns undefined for another operation */
+  effectOf(operation: QueuedOperation): Effect | undefined {
+    const own = this.#operation;
+    const isSame = operation.document === own.document && sameJson(inputsOf(operation), inputsOf(own));
+    return isSame ? this.#effect : undefined;
+  }
+}
