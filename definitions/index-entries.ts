@@ -12,7 +12,7 @@ import { formAt, storedPath, withoutForm } from '../replica/query/filters/fields
 import { type IndexField, type KeyReader, mayDifferAt } from '../replica/query/indexes/index-fields.ts';
 import { isMembersPath } from '../replica/query/members.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { countWords, textsIn } from '../replica/query/text/word-counts.ts';
+import { hasWordFinder, wordFinder } from '../replica/query/text/word-finder.ts';
 import { canonicalJson } from '../replica/values/canonical-json.ts';
 import { sortKey } from '../replica/values/forms.ts';
 import { jsonFromValue } from '../replica/values/json.ts';
@@ -58,6 +58,9 @@ function ofIndex({ kind, path }: IndexField): LimitedField {
 function ofSearch(path: Path): LimitedField {
   const most = queryLimits.searchFieldWords;
   function* count(value: Value | undefined, enough: number): Steps<number> {
+    // A device that still waits for the code leaves this check to the server.
+    if (!hasWordFinder()) return 0;
+    const { countWords, textsIn } = wordFinder();
     const texts = textsIn(isMembersPath(path) ? membersOf(value ?? null) : value);
     // Nearly all texts are too short to be worth splitting.
     if (texts.reduce((sum, { length }) => sum + length, 0) <= most) return 0;

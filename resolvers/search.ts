@@ -6,7 +6,7 @@ import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { searchPath } from '../replica/query/text/search.ts';
-import { searchWordsOf } from '../replica/query/text/words.ts';
+import { wordFinder } from '../replica/query/text/word-finder.ts';
 import { overlaps } from '../replica/values/keypath.ts';
 import type { SharedContext } from './shared-context.ts';
 
@@ -43,7 +43,7 @@ export function checkSearch(
   if (search.length > queryLimits.searchCharacters)
     throw new BadUserInputError('search', `may have at most ${queryLimits.searchCharacters} characters`);
   if (search.trim() === '') return noSearch;
-  const { words, variants } = searchWordsOf(search);
+  const { words, variants } = wordFinder().searchWordsOf(search);
   if (words.length > queryLimits.searchWords)
     throw new BadUserInputError('search', `may have at most ${queryLimits.searchWords} words, not ${words.length}`);
   const hidden = reader.hidden(collection);

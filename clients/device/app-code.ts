@@ -1,6 +1,5 @@
 /** V78. Calls the app's own code, which may throw anything, and may catch what the engine throws through its tools. */
 import { hiddenMessage, TidelineError } from '../../common/errors.ts';
-import { canDivide } from '../../replica/query/text/words.ts';
 import type { SharedReader } from '../../resolvers/shared-context.ts';
 import { isPlainError } from '../../resolvers/typed/plain-errors.ts';
 import type { ResolverQuery } from '../../resolvers/typed/resolver-writer.ts';
@@ -10,6 +9,7 @@ import type { Hole } from './execution.ts';
 import { Paused } from './pace.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { WrittenRow } from './row.ts';
+import { obstacleToSearch } from './searches.ts';
 import { hasGivenUnnumbered, noteUnnumbered } from './unnumbered.ts';
 import { guardedClaims } from './withheld-claims.ts';
 
@@ -130,8 +130,9 @@ export class AppCall {
 
   #checkRead(collection: string, search: ResolverQuery['search']): void {
     if (this.#interruption) throw this.#interruption;
-    if (!this.#api.definitions.get(collection)) this.#lack(`the collection ${collection}`);
-    if (search && !canDivide(search)) this.#lack('on this platform, this search');
+    const definition = this.#api.definitions.get(collection) ?? this.#lack(`the collection ${collection}`);
+    const obstacle = obstacleToSearch(search, definition.search !== undefined);
+    if (obstacle) this.#lack(obstacle);
   }
 
   #principal({ principal }: Tools): object {

@@ -20,13 +20,13 @@ import {
   type SelectionSetNode,
   typeFromAST,
 } from 'graphql';
-import { canDivide } from '../../replica/query/text/words.ts';
 import { withOwnMembers } from '../../resolvers/inherited-names.ts';
 import { type Info, isSkipped } from '../../resolvers/selection.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
 import { entryOf } from './keyed.ts';
 import { NotSyncedError, needsServer, plainError } from './results.ts';
+import { obstacleToSearch } from './searches.ts';
 import { nodesIn } from './syntax-nodes.ts';
 import { typeNameByPage } from './type-names.ts';
 
@@ -226,8 +226,9 @@ export class Plan {
     if (field === undefined) throw needsServer(`the field ${name}`);
     if (this.#foreignVariables.length > 0) this.#checkVariables(node);
     const args = getArgumentValues(field, node, this.#scope.variableValues);
-    if (type.name !== 'Mutation' && typeof args.search === 'string' && !canDivide(args.search))
-      throw needsServer('on this platform, a search in a script without spaces');
+    const mayUseIndex = type.name !== 'Mutation' && this.#schema.extensions.hasTextIndex === true;
+    const obstacle = obstacleToSearch(args.search, mayUseIndex);
+    if (obstacle) throw needsServer(obstacle);
     return { type: field.type, args, resolve: resolvers.get(field) };
   }
 

@@ -29,6 +29,7 @@ import {
 import { scalars } from '../../resolvers/scalars.ts';
 import { isScalar } from './page-scalars.ts';
 import { needsServer } from './results.ts';
+import { hasTextIndex } from './searches.ts';
 
 export const mapMembers = <Member, Other>(
   members: Readonly<Record<string, Member>>,
@@ -128,5 +129,6 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     subscription: objectType('Subscription'),
     types: [...types.values()],
     assumeValid: true,
+    extensions: { hasTextIndex: hasTextIndex(manifest) },
   });
 }

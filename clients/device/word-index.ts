@@ -1,8 +1,8 @@
 /** V56. Finds the rows that match a search, and their relevance (Q61, Q62), without splitting their texts again. */
 import type { Steps } from '../../replica/environment/turns.ts';
 import { mostOccurrences, noteRelevance, raised, searchAt, weighed } from '../../replica/query/text/search.ts';
-import { wordsAt } from '../../replica/query/text/word-counts.ts';
-import { readingsOf, type Wanted } from '../../replica/query/text/words.ts';
+import { wordFinder } from '../../replica/query/text/word-finder.ts';
+import type { Wanted } from '../../replica/query/text/words.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { Follower, Row } from './row.ts';
 
@@ -37,7 +37,7 @@ export class WordIndex implements Follower {
     this.#numbers.set(row, number);
     let total = 0;
     for (const [field, path] of this.#fields.entries()) {
-      const { words, counts } = wordsAt(row.state, path);
+      const { words, counts } = wordFinder().wordsAt(row.state, path);
       for (const word of words) this.#post(word, number * this.#fields.length + field, counts?.get(word) ?? 1);
       total += words.length;
     }
@@ -55,7 +55,7 @@ export class WordIndex implements Follower {
   matches(path: Path): Iterable<Row> {
     const search = searchAt(path);
     let relevances: Int32Array = new Int32Array(this.#rows.length);
-    for (const reading of readingsOf(search)) {
+    for (const reading of wordFinder().readingsOf(search)) {
       const sums = reading.map((wanted) => this.#scoresOf(wanted)).reduce(sumsWhereBoth);
       relevances = relevances.map((best, number) => Math.max(best, weighed(sums[number] ?? 0, reading, search)));
     }

@@ -6,6 +6,7 @@ import * as lost from './lost-chunk.ts';
 import * as moves from './moves-chunk.ts';
 import * as numbers from './numbers-chunk.ts';
 import type { FetchChunks } from './optional-chunks.ts';
+import * as search from './search-chunk.ts';
 import * as sites from './sites-chunk.ts';
 
 export const bundledChunks: FetchChunks = {
@@ -15,5 +16,6 @@ export const bundledChunks: FetchChunks = {
   lost: async () => lost,
   moves: async () => moves,
   numbers: async () => numbers,
+  search: async () => search,
   sites: async () => sites,
 };

@@ -8,5 +8,6 @@ export const downloadedChunks: FetchChunks = {
   lost: () => import('./lost-chunk.ts'),
   moves: () => import('./moves-chunk.ts'),
   numbers: () => import('./numbers-chunk.ts'),
+  search: () => import('./search-chunk.ts'),
   sites: () => import('./sites-chunk.ts'),
 };

@@ -12,6 +12,7 @@ import type * as formerWrites from './former-writes-chunk.ts';
 import type * as lost from './lost-chunk.ts';
 import type * as moves from './moves-chunk.ts';
 import type * as numbers from './numbers-chunk.ts';
+import type * as search from './search-chunk.ts';
 import type * as sites from './sites-chunk.ts';
 
 export interface OptionalCode {
@@ -21,6 +22,7 @@ export interface OptionalCode {
   readonly lost: typeof lost;
   readonly moves: typeof moves;
   readonly numbers: typeof numbers;
+  readonly search: typeof search;
   readonly sites: typeof sites;
 }
 
@@ -40,6 +42,7 @@ export function optionalChunksOf(fetches: FetchChunks): OptionalChunks {
     lost: loader('lost', 'lost rows'),
     moves: loader('moves', 'a change of the address'),
     numbers: loader('numbers', 'reserved numbers'),
+    search: loader('search', 'searches'),
     sites: loader('sites', 'lists of addresses and offline passes'),
   };
 }

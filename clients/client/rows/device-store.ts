@@ -64,6 +64,8 @@ export class DeviceStore {
   readonly lost: LostStore;
   /** Why the last task failed. It stays until rows are committed again. */
   readonly error = new WritableStore<StorageError | undefined>(undefined);
+  /** Is called before the copy is shown, whose manifest may need an optional chunk. @returns a short wait, if any */
+  awaitCode: (() => Promise<void> | undefined) | undefined;
   readonly #options: DeviceStoreOptions;
   readonly #status: Status;
   readonly #tasks = new Lock();
@@ -232,7 +234,7 @@ export class DeviceStore {
       await queue.store.load();
     }
     if (keys === undefined) await this.lost.load();
-    await inSlices(this.#show());
+    await this.#show();
   }
 
   /** Stores the copy again, after the device has lost it. Call it in a task. */
@@ -290,7 +292,7 @@ export class DeviceStore {
       this.#failed(error);
       if (storageErrorOf(error).isFull) this.#options.full();
     }
-    await inSlices(this.#show());
+    await this.#show();
   }
 
   /** A tab that only waits for room commits nothing, because each commit makes the leader start its sync again. */
@@ -298,7 +300,7 @@ export class DeviceStore {
     const hasUnsaved = !this.copy.isSaved || this.#outboxChanges.size > 0;
     if (hasUnsaved || !this.error.get()?.isFull) return await this.#save();
     await this.#endFailure();
-    await inSlices(this.#show());
+    await this.#show();
   }
 
   /** A full storage still takes a commit that does not grow, so only a larger entry shows that it has room again. */
@@ -313,7 +315,13 @@ export class DeviceStore {
     }
   }
 
-  *#show(): Steps<void> {
+  async #show(): Promise<void> {
+    const code = this.awaitCode?.();
+    if (code) await code;
+    await inSlices(this.#showInSteps());
+  }
+
+  *#showInSteps(): Steps<void> {
     const { shown, rowsShown } = this.#options;
     const writes = [...this.#pending()].filter((write) => !this.#storing.get(write)?.withdrawn.aborted);
     rowsShown(yield* shown.show(this.copy, writes));

@@ -99,6 +99,8 @@ export class ShownState {
   /** The work of the watches that have no answer yet. */
   readonly #starting = new Set<Promise<void>>();
   #manifest: HashedManifest | undefined;
+  /** Whether the engine was made without code that has loaded since. */
+  #isOutdated = false;
   #operations: Operations = new Map();
   /** The operations of the version that `show` is preparing. At other times, this is the same map as `#operations`. */
   #nextOperations = this.#operations;
@@ -131,11 +133,13 @@ export class ShownState {
     const manifest = copy.manifest?.hash === this.#manifest?.hash ? this.#manifest : copy.manifest;
     const changed = manifest ? yield* copy.takeChanges() : [];
     const rows = changed.concat(yield* this.#attachments.changesBy(changed));
-    const needsEngine = manifest && (manifest !== this.#manifest || this.#isLarge(rows, scopes));
+    const isNew = manifest !== this.#manifest || this.#isOutdated;
+    const needsEngine = manifest && (isNew || this.#isLarge(rows, scopes));
     const next = needsEngine ? yield* this.#engineFor(copy, manifest) : undefined;
 
     const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one === this.scopes[at]);
     this.#manifest = manifest;
+    this.#isOutdated = false;
     this.#operations = this.#nextOperations;
     this.basedOn = copy.basedOn ?? nothingSeen;
     this.scopes = scopes;
@@ -144,6 +148,14 @@ export class ShownState {
     else this.engine?.update({ rows, operations: [...this.#operations.values()], ...(!areSame && { scopes }) });
     this.isShowingWrite = false;
     return rows;
+  }
+
+  /** Makes the next `show` plan all watches, and replay all operations, in a new engine. */
+  renewEngine(): void {
+    const known = this.#manifest;
+    // The engines of one manifest share their plans, so the new one gets a copy.
+    this.#manifest = known && { ...known, manifest: { ...known.manifest } };
+    this.#isOutdated = true;
   }
 
   add(write: OutboxWrite): void {

@@ -5,9 +5,11 @@
 import { ignore } from '../../../common/ignore.ts';
 import { memoized } from '../../../common/memoized.ts';
 import type { MaybePromise } from '../../../replica/environment/turns.ts';
+import { hasWordFinder } from '../../../replica/query/text/word-finder.ts';
 import type { Manifest, ManifestType } from '../../../resolvers/manifest.ts';
 import type { RequestError } from '../../connection/request-error.ts';
-import { anySignal } from '../../connection/signals.ts';
+import { anySignal, timeoutSignal, unlessAborted } from '../../connection/signals.ts';
+import { hasTextIndex } from '../../device/searches.ts';
 import { entryPrefix, filesChannelOf } from '../../files/file-entries.ts';
 import { joinTabs } from '../../storage/tabs.ts';
 import type { SessionFiles } from '../files/session-files.ts';
@@ -23,6 +25,9 @@ import { SessionPart } from './session-part.ts';
 /** The status shows a download only after this time, so that one from the browser's cache causes no flicker. */
 const slowMilliseconds = 1_000;
 
+/** Long enough for the browser's cache. A slower download must not keep the stored rows from the screen. */
+const searchWaitMilliseconds = 500;
+
 function isOfFiles(type: ManifestType): boolean {
   if ('scalar' in type) return type.scalar === 'Upload';
   return 'is' in type && type.is === 'attachment';
@@ -34,6 +39,8 @@ export class OptionalParts {
   readonly files: SessionPart<SessionFiles>;
   readonly lost: SessionPart<LostList>;
   readonly numbers: SessionPart<HeldNumbers>;
+  /** Is wanted only if an engine had to begin without the code for searches. */
+  readonly #lateSearch: SessionPart<'renewed'>;
   readonly #session: Session;
   readonly #second: ChunkLoader;
   readonly #options: PartsOptions;
@@ -54,6 +61,8 @@ export class OptionalParts {
       optional.numbers,
       (code) => new code.HeldNumbers(session, partOf(storage, session.user), device),
     );
+    this.#lateSearch = this.#partOf(optional.search, () => this.#renewEngine());
+    session.store.awaitCode = () => this.#awaitSearch();
   }
 
   /** Call it once the stored state is shown. */
@@ -88,6 +97,22 @@ export class OptionalParts {
   async opened(): Promise<void> {
     await this.#checked;
     await Promise.all(this.#all.filter(({ isWanted }) => isWanted).map((part) => part.get()));
+  }
+
+  /** To wait a moment for this code is cheaper than to fill a second engine once it is here (V201). */
+  #awaitSearch(): Promise<void> | undefined {
+    const manifest = this.#session.store.copy.manifest?.manifest;
+    if (hasWordFinder() || this.#lateSearch.isWanted) return undefined;
+    if (manifest === undefined || !hasTextIndex(manifest)) return undefined;
+    const loading = unlessAborted(this.#options.optional.search.load(), timeoutSignal(searchWaitMilliseconds));
+    return loading.then(ignore, () => this.#lateSearch.want());
+  }
+
+  async #renewEngine(): Promise<'renewed'> {
+    const { shown, store } = this.#session;
+    shown.renewEngine();
+    await store.load([]);
+    return 'renewed';
   }
 
   /** Stored files may wait for their upload, or for the clean-up. */

@@ -13,8 +13,9 @@ import { memoized } from '../../../common/memoized.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { type FieldWords, wordsAt } from './word-counts.ts';
-import { readingsOf, type SearchWords, type Wanted } from './words.ts';
+import type { FieldWords } from './word-counts.ts';
+import { wordFinder } from './word-finder.ts';
+import type { SearchWords, Wanted } from './words.ts';
 
 /** A search has at least one word. */
 export interface Search extends SearchWords {
@@ -49,6 +50,7 @@ export function noteRelevance(path: Path, { state }: StoredDocument, relevance: 
 }
 
 export const relevanceReader = memoized((path: Path): ((document: StoredDocument) => number) => {
+  const { readingsOf, wordsAt } = wordFinder();
   const search = searchAt(path);
   const readings = readingsOf(search);
   const ofMatches = relevancesAt(path);

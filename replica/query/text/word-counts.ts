@@ -12,7 +12,8 @@ import { isAscii } from '../../values/case.ts';
 import type { Path } from '../../values/keypath.ts';
 import { isValueObject, type Value } from '../../values/value.ts';
 import { readAt } from '../members.ts';
-import { termsOf } from './words.ts';
+import { registerWordFinder } from './word-finder.ts';
+import { canDivide, readingsOf, searchWordsOf, termsOf } from './words.ts';
 
 /** The words of a field, and their variants. */
 export interface FieldWords {
@@ -114,3 +115,7 @@ function keep(digest: string, counts: WordCounts): void {
     keptWords -= sizeOf(ofOldest);
   }
 }
+
+export const wordCode = { canDivide, countWords, readingsOf, searchWordsOf, textsIn, wordsAt };
+
+registerWordFinder(wordCode);

@@ -14,6 +14,7 @@ const optionalCode = [
   /^clients\/client\/moves\/(kept-rows|recent-operations)/,
   /^clients\/client\/mutations\/(held-numbers|number-block)/,
   /^clients\/client\/watches\/diagnostics/,
+  /^replica\/query\/text\/(words|word-counts|folding)/,
   /^clients\/tanstack-db\/released-writes/,
 ];
 

@@ -1,5 +1,6 @@
 /** Which optional chunks a page downloads, and when. */
 import { expect, it } from 'vitest';
+import type { Result } from '../../../../clients/client/api/types.ts';
 import { attachment, sequence } from '../../../../definitions/language.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
@@ -50,6 +51,55 @@ it.each(['from the start', 'after a deploy'])(
     await client.synced();
 
     expect(await asAdmin(app.server, stored)).toEqual({ note: { title: 'green tea', image: { size: 1_000 } } });
+    expect(world.errors).toEqual([]);
+  },
+);
+
+const found = '{ notes(search: "gre") { nodes { title } } }';
+const greenTea = { data: { notes: { nodes: [{ title: 'green tea' }] } }, extensions: { source: 'device' } };
+const withSearch = () => notesWith({}, { search: ['title'] });
+const allNotes = { sync: [{ collection: 'notes' }] };
+
+it.each(['from the start', 'after a deploy'])(
+  'V201: a page can run its first search offline, if its site has a text index %s',
+  async (when) => {
+    await using world = await World.open();
+    const app = await openApp(world, when === 'from the start' ? withSearch() : notesWith());
+    const first = await app.openSynced(allNotes);
+    if (when === 'after a deploy') await app.site.deploy({ collections: withSearch() });
+    await world.pass(30_000);
+    await first.close();
+    app.goOffline();
+
+    expect(await app.openTab(allNotes).client.execute(found)).toEqual(greenTea);
+    expect([...app.cached]).toEqual(['search']);
+  },
+);
+
+it.each(['late', 'missing'] as const)(
+  'V201: while the code for searches is %s, the server runs them, and afterwards the device',
+  async (state) => {
+    await using world = await World.open();
+    const app = await openApp(world, withSearch());
+    await (await app.openSynced(allNotes)).close();
+    app.cached.clear();
+    app.downloads.state = state;
+    const { client } = app.openTab(allNotes);
+    const results: Result[] = [];
+    client.watch(found, {}, (result) => results.push(result));
+    expect((await client.execute(titles)).extensions.source).toBe('device');
+    await world.pass(5_000);
+    expect(results.at(-1)).toMatchObject({ ...greenTea, extensions: { source: 'server' } });
+    const told = state === 'late' ? { loading: { loaded: 0 } } : { error: failureFor('searches') };
+    expect(client.status.get()).toMatchObject(told);
+
+    app.downloads.state = 'served';
+    await world.pass(5_000);
+    app.goOffline();
+    await client.execute(rename, { title: 'grey tea' });
+    await world.pass(1_000);
+
+    expect(results.at(-1)).toEqual({ ...greenTea, data: { notes: { nodes: [{ title: 'grey tea' }] } } });
     expect(world.errors).toEqual([]);
   },
 );
