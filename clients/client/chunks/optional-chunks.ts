@@ -2,8 +2,9 @@
  * The code of features that many apps do not use. A client loads such a chunk once its options, its site's manifest or
  * its storage show that the feature is used (V200).
  *
- * Each of these chunks exports the second chunk too. Bundlers would otherwise split the common code by what each
- * feature shares with it, and many small files compress badly.
+ * Each chunk also exports something of the chunk that loads before it, and these export `openParts`. A bundler groups
+ * modules by the chunks that reach them. It would otherwise split the common code by what each feature shares with it,
+ * and many small files compress badly.
  */
 import { ChunkLoader } from '../session/chunk-loader.ts';
 import type * as diagnostics from './diagnostics-chunk.ts';

@@ -72,7 +72,7 @@ export class ClientStatusSource {
       unsent: nothingUnsent,
       ...status,
       refused: operationsIn(status.refused),
-      lost: this.#device?.later.present?.lost.entries ?? noLostRows,
+      lost: this.#device?.later.lostRows ?? noLostRows,
       storage: storageStatusOf(this.#storage.get(), status.isConnected),
       url: this.#connection.bulkParts.endpoint.url.get(),
       ...(lastSyncedAt !== undefined && { lastSyncedAt }),

@@ -63,7 +63,7 @@ export class LaterParts {
   }
 
   /** @see OptionalParts.follow */
-  followManifest(): void {
+  storeChanged(): void {
     this.#optional.follow();
   }
 

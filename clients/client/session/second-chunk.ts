@@ -13,7 +13,6 @@ import type { SyncBatch } from '../../sync/batch.ts';
 import { StoredLoad } from '../../sync/stored-load.ts';
 import { SyncReader } from '../../sync/sync-reader.ts';
 import type { ClientRequest } from '../api/requests.ts';
-import type { LostRows } from '../api/types.ts';
 import { Derivation } from '../auto-sync/derivation.ts';
 import { isBound } from '../auto-sync/eviction.ts';
 import { awaitDeclared, evictedRow } from '../auto-sync/offline-calls.ts';
@@ -37,6 +36,8 @@ import type { SitePort } from './site-port.ts';
 
 export { Sockets } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
+// This export makes bundlers keep the device's chunk in one file. chunks/optional-chunks.ts gives the reason.
+export { DeviceLayer } from './device-chunk.ts';
 
 export interface PartsOptions {
   readonly optional: OptionalChunks;
@@ -61,7 +62,6 @@ export interface OpenOptions extends PartsOptions {
 }
 
 export interface Parts {
-  readonly lost: { readonly entries: readonly LostRows[] | undefined };
   /** Undefined in a session without a token. */
   readonly handBack: HandBack | undefined;
   /** Undefined without `autoSync`. */
@@ -86,11 +86,6 @@ export async function openParts(session: Session, options: OpenOptions): Promise
   session.catchUps.asLeader = (own, after, signal) => catchUpAsLeader(session, own, after, signal);
   session.sync.codeLoaded(leaderSyncOf(session.sync, readerFor(session, options)));
   const parts: Parts = {
-    lost: {
-      get entries() {
-        return optionalParts.lost.present?.entries;
-      },
-    },
     handBack,
     derivation,
     async evict(collection, id) {

@@ -127,7 +127,7 @@ export class UserDevice {
       stored: () => {
         warnings.checkScopes();
         values.wake();
-        later.followManifest();
+        later.storeChanged();
         this.#options.changed();
       },
     });
