@@ -47,5 +47,7 @@ export function unlessAborted<Value>(read: Promise<Value>, signal: AbortSignal):
   });
 }
 
-const reasonOf = ({ reason }: AbortSignal): unknown =>
-  reason ?? Object.assign(new Error('it was aborted'), { name: 'AbortError' });
+/** A reason for aborts that are frequent. Without one, a browser makes an exception with a stack trace each time. */
+export const plainAbort = Object.assign(new Error('it was aborted'), { name: 'AbortError' });
+
+const reasonOf = ({ reason }: AbortSignal): unknown => reason ?? plainAbort;

@@ -1,6 +1,7 @@
 /** Who is signed in. An app only gives tokens, and does not say when its user changes. */
 import { isCookieAuthorization, subjectIn } from '../../common/cookie-user.ts';
 import { handled } from '../../common/handled.ts';
+import { memoized } from '../../common/memoized.ts';
 import { textOfBase64Url } from '../../common/utf8.ts';
 import { raise } from './request-error.ts';
 import { anySignal } from './signals.ts';
@@ -251,17 +252,29 @@ export class Users {
 }
 
 /** @param name of a claim, which may be a URL, or the names of nested claims with dots between them */
-const claimIn = (payload: Readonly<Record<string, unknown>> | undefined, name: string): unknown =>
+const claimIn = (payload: Payload | undefined, name: string): unknown =>
   payload?.[name] ?? name.split('.').reduce<unknown>((claims, key) => Object(claims)[key], payload);
 
 /** What decides the rights of a token. A mere renewal does not change it, unless the token is opaque. */
 export function claimsOf(accessToken: string | undefined): string | undefined {
   const payload = accessToken && payloadOf(accessToken);
-  return payload ? JSON.stringify({ ...payload, exp: 0, iat: 0, nbf: 0, jti: 0 }) : accessToken;
+  return payload ? lastingClaimsIn(payload) : accessToken;
+}
+
+type Payload = Readonly<Record<string, unknown>>;
+
+const lastingClaimsIn = memoized((payload: Payload) => JSON.stringify({ ...payload, exp: 0, iat: 0, nbf: 0, jti: 0 }));
+
+/** Each call of a client looks at the token, which seldom changes. */
+let lastRead: { readonly accessToken: string; readonly payload: Payload | undefined } | undefined;
+
+function payloadOf(accessToken: string): Payload | undefined {
+  if (lastRead?.accessToken !== accessToken) lastRead = { accessToken, payload: decodePayload(accessToken) };
+  return lastRead.payload;
 }
 
 /** Of a JSON Web Token. The server checks the signature. */
-function payloadOf(accessToken: string): Readonly<Record<string, unknown>> | undefined {
+function decodePayload(accessToken: string): Payload | undefined {
   const [, payload = '', ...rest] = accessToken.split('.');
   if (rest.length !== 1) return undefined;
   try {

@@ -62,9 +62,17 @@ const unrecognized = finalErrors('PAYLOAD_TOO_LARGE', 'autoSync: this page is to
 
 const hashOfText = memoized(({ loc }: ClientRequest['document']) => sha256Hex(loc?.source.body ?? ''));
 
-export const keyOfQuery = memoized(({ document, operationName = '', variables }: ClientRequest) =>
-  sha256Hex(canonicalJson([hashOfText(document), operationName, variables])).slice(0, 32),
-);
+/** A browser hashes slowly, and each visit of a screen needs its key. The map is emptied when it is full. */
+const keysByText = new Map<string, string>();
+const mostKeyTexts = { count: 500, characters: 1_000 };
+
+export const keyOfQuery = memoized(({ document, operationName = '', variables }: ClientRequest) => {
+  const text = canonicalJson([hashOfText(document), operationName, variables]);
+  const key = keysByText.get(text) ?? sha256Hex(text).slice(0, 32);
+  if (keysByText.size >= mostKeyTexts.count) keysByText.clear();
+  if (text.length <= mostKeyTexts.characters) keysByText.set(text, key);
+  return key;
+});
 
 const storedOf = ({ request: _, ...stored }: KeptQuery): StoredQuery => stored;
 

@@ -1,5 +1,6 @@
 /** The app's watches. They outlast a change of the user, and then run again for the next one. */
 
+import { plainAbort } from '../../connection/signals.ts';
 import type { Operation } from '../api/operations.ts';
 import { resultFrom } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
@@ -32,7 +33,7 @@ export class AppWatches {
   }
 
   remove(watch: AppWatch): void {
-    this.#runs.get(watch)?.abort();
+    this.#runs.get(watch)?.abort(plainAbort);
     this.#runs.delete(watch);
   }
 
@@ -49,7 +50,7 @@ export class AppWatches {
     if (client === this.#client) return;
     this.#client = client;
     for (const [watch, ended] of this.#runs) {
-      ended?.abort();
+      ended?.abort(plainAbort);
       this.#runs.set(watch, undefined);
     }
     for (const watch of [...this.#runs.keys()]) this.start(watch);

@@ -1,6 +1,8 @@
 /** The shell of a watch's state machine. It performs the effects, and reports what comes of them as events. */
+
 import { getOperationAST } from 'graphql';
 import { sleep } from '../../connection/retry-after.ts';
+import { plainAbort } from '../../connection/signals.ts';
 import { sameJson } from '../../device/results.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { type ClientRequest, identifying } from '../api/requests.ts';
@@ -126,7 +128,7 @@ export class RunningWatch {
     for (const [task, controller] of this.#tasks) {
       if (needsTask[task](state)) continue;
       this.#tasks.delete(task);
-      controller.abort();
+      controller.abort(plainAbort);
     }
     this.#trackLiveAnswer(state);
   };
@@ -145,7 +147,7 @@ export class RunningWatch {
   /** Ends the former task of this name. @returns the end of the new one */
   #begin(task: Task): AbortSignal {
     const controller = new AbortController();
-    this.#tasks.get(task)?.abort();
+    this.#tasks.get(task)?.abort(plainAbort);
     this.#tasks.set(task, controller);
     return controller.signal;
   }
