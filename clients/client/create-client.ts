@@ -16,12 +16,13 @@ export function clientOf<Collections>(
   chunk: ChunkLoader,
   fetchChunks: FetchChunks,
   deviceChunk: Options['deviceChunk'],
+  firstVisit?: Options['firstVisit'],
 ): Client<Collections> {
   // The types of collections and documents exist only for the compiler.
   const optimistic = options.optimistic as OptimisticFunctions | undefined;
   const optional = optionalChunksOf(fetchChunks);
   const passCode = { load: () => optional.sites.load(), app: options };
-  const given = { ...options, optimistic, optional, deviceChunk, passCode };
+  const given = { ...options, optimistic, optional, deviceChunk, firstVisit, passCode };
   const { url } = options;
   const client = isList(url) ? withList(url, given, chunk) : withOne(url, given, chunk);
   return client as Client<Collections>;

@@ -11,13 +11,13 @@ import type { UserFiles } from '../files/user-files.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { Inspection } from './api/inspection.ts';
-import { type Operation, operationOf } from './api/operations.ts';
+import { type EarlyQuery, type Operation, operationOf } from './api/operations.ts';
 import type { ClientRequest } from './api/requests.ts';
 import { failure } from './api/results.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, Result, WatchOptions } from './api/types.ts';
 import type { OptionalChunks } from './chunks/optional-chunks.ts';
 import { ClientFiles } from './files/client-files.ts';
-import { isFirstVisit } from './link/first-visit.ts';
+import type { FirstVisit } from './link/first-visit.ts';
 import { conflictsIn } from './rows/conflicts.ts';
 import { type ResolverOptions, resolvedFieldsOf } from './rows/resolver-options.ts';
 import { checkedName, nameOf, withoutFiles } from './rows/scopes.ts';
@@ -45,6 +45,7 @@ type Options = Omit<ClientOptions, 'sync' | 'url' | keyof ResolverOptions> &
     readonly passCode: PassCode;
     readonly optional: OptionalChunks;
     readonly deviceChunk: Loader<typeof deviceChunk>;
+    readonly firstVisit: FirstVisit | undefined;
     /** @see ClientParts */
     readonly answersEarly: boolean;
   };
@@ -64,8 +65,7 @@ export class DeviceClient {
   readonly #status: ClientStatusSource;
   readonly #watches = new AppWatches();
   readonly #code: DeviceCode<deviceChunk.DeviceLayer>;
-  /** Whether a query that comes before the engine leaves without waiting for the storage to open. */
-  readonly #asksAhead: boolean;
+  readonly #firstVisit: FirstVisit | undefined;
   readonly #clearListeners: (() => void)[] = [];
   /** `closed` resolves even if the storage hangs, and `stored` only once it has answered. */
   #closing: { readonly closed: Promise<void>; readonly stored: Promise<void> } | undefined;
@@ -105,8 +105,8 @@ export class DeviceClient {
     passGate.start({ connection, storage: gate, monitor, cookieUser: this.#cookieUser, signal: connection.lifetime });
     this.#cookieUser?.start(connection);
     this.#code = new DeviceCode(given.deviceChunk, ({ DeviceLayer }) => new DeviceLayer(this.#parts, given));
-    // The user may take any time to give the key of an encrypted store, and the answer would be old by then.
-    this.#asksAhead = this.#code.loaded === undefined && storage.encryption === undefined && isFirstVisit();
+    // The user may take any time to give the key of an encrypted store, and an answer would be old by then.
+    this.#firstVisit = storage.encryption ? undefined : given.firstVisit;
     this.#user = new PresentUser(this.#parts, this.#code, gate, {
       changed: () => this.#showUser(),
       cleared: () => {
@@ -139,8 +139,8 @@ export class DeviceClient {
       const operation = operationOf(this.#code.loaded, document, variables, options, 'with files');
       if (operation.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
+      this.#askAhead(operation);
       if (operation.kind === 'mutation') return await this.#mutate(operation, options);
-      void this.#askAhead(operation);
       const query = (client: UserClient) => client.query(operation);
       return await this.#user.read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
@@ -163,7 +163,7 @@ export class DeviceClient {
         throw badInput('watch follows queries and subscriptions: pass a mutation to execute');
       watch = { operation, next, ended: () => operation.kind === 'subscription' && guarded(() => options?.onEnd?.()) };
       this.#watches.add(watch);
-      void this.#askAhead(operation);
+      this.#askAhead(operation);
       await this.#user.get('latest');
       this.#watches.start(watch);
     };
@@ -177,6 +177,8 @@ export class DeviceClient {
   readonly sync = (scope: unknown): { evict(): Promise<void> } => {
     const name = checkedName(scope);
     const set = async (isAdded: boolean) => {
+      // The scope is stored even if the app closes the client before the engine is here.
+      this.#code.require().catch(ignore);
       const device = await this.#gate.insist(async () => await (await this.#user.onceKnown()).opening);
       await device?.session.sync.setScope(name, isAdded);
     };
@@ -327,10 +329,13 @@ export class DeviceClient {
     client?.device?.later.present?.handBack?.takeFailed();
   }
 
-  async #askAhead({ early }: Operation): Promise<void> {
-    if (early === undefined || !this.#asksAhead) return;
-    await this.connection.presentUser();
-    this.#user.client?.early?.askAhead(early);
+  #askAhead({ early }: Operation): void {
+    const ask = async (query: EarlyQuery) => {
+      await this.connection.presentUser();
+      await this.#user.client?.early?.askAhead(query);
+    };
+    if (early) void this.#firstVisit?.favour(ask(early));
+    else this.#firstVisit?.allowDownloads();
   }
 
   #withFiles<Value>(client: UserClient, work: (files: UserFiles) => Promise<Value>): Promise<Value> {

@@ -76,8 +76,8 @@ export class EarlyAnswers {
   }
 
   /** Sends a query before the storage has said whether that is of use. `answer` takes the answer over. */
-  askAhead(query: EarlyQuery): void {
-    void this.#ask(query);
+  async askAhead(query: EarlyQuery): Promise<void> {
+    await this.#ask(query);
   }
 
   /** Later queries must show this mutation, so they wait for the device. */

@@ -1,7 +1,50 @@
-/** A hint that needs no wait for the storage. It decides only when a request leaves, never whether its answer shows. */
+/**
+ * At the first start in a browser, the first queries leave before the storage is open, and get the network to themselves
+ * for a moment. A download fills the queue of a slow line, and each round trip would wait behind it (V192).
+ */
+import { ignore } from '../../../common/ignore.ts';
 import { localItems, setLocalItem } from '../../storage/local-items.ts';
 
+/** It is only a hint, which needs no wait for the storage. It never decides whether an answer shows. */
 const mark = 'tideline visited';
 
-/** Is true at the first call in this browser, and never without `localStorage`. */
-export const isFirstVisit = (): boolean => localItems(mark).length === 0 && setLocalItem(mark, {});
+/** So long after the module has loaded, downloads wait for a first query, and for the answers to the queries. */
+const milliseconds = { untilQuery: 100, untilAnswers: 1_500 };
+
+export class FirstVisit {
+  /** Resolves once the later chunks may be downloaded. */
+  readonly downloads: Promise<void>;
+  #allow: () => void = ignore;
+  #unanswered = 0;
+
+  /** @returns undefined after the first call in this browser, and without `localStorage` */
+  static begin(): FirstVisit | undefined {
+    const isFirst = localItems(mark).length === 0 && setLocalItem(mark, {});
+    return isFirst ? new FirstVisit() : undefined;
+  }
+
+  private constructor() {
+    this.downloads = new Promise((resolve) => {
+      this.#allow = resolve;
+    });
+    setTimeout(() => this.#allowIfIdle(), milliseconds.untilQuery);
+    setTimeout(this.#allow, milliseconds.untilAnswers);
+  }
+
+  /** Holds the downloads back until this answer is in. */
+  async favour(answer: Promise<unknown>): Promise<void> {
+    this.#unanswered += 1;
+    await answer.catch(ignore);
+    this.#unanswered -= 1;
+    this.#allowIfIdle();
+  }
+
+  /** For a call that needs the engine. */
+  allowDownloads(): void {
+    this.#allow();
+  }
+
+  #allowIfIdle(): void {
+    if (this.#unanswered === 0) this.#allow();
+  }
+}

@@ -3,6 +3,7 @@ import type { AutoSyncBudget, Client, Result } from '../../../clients/client/api
 import type { Device, Tab } from '../device.ts';
 import type { Outcome } from '../model/journal.ts';
 import { judgeResult, outcomeOnDevice } from '../model/storage.ts';
+import { isOfMissingChunk } from '../platform/downloads.ts';
 import type { Breakdown } from '../storage/draw.ts';
 import { Outages } from '../storage/outages.ts';
 import { World } from '../world.ts';
@@ -94,7 +95,8 @@ export class User {
     const refused = (error: Error & { readonly code?: string }) => {
       const isTooLarge = error.code === 'PAYLOAD_TOO_LARGE' && Object.keys(this.#budget).length > 0;
       const isUnstored = error.code === 'STORAGE_FAILED' && this.outages.wasOnSince(askedAt);
-      if (!isTooLarge && !isUnstored) this.#judge.fault('failed preload', `${screen} gets ${error}`);
+      if (!isTooLarge && !isUnstored && !isOfMissingChunk(error))
+        this.#judge.fault('failed preload', `${screen} gets ${error}`);
       return false;
     };
     return this.client.preload(screen).then(() => true, refused);

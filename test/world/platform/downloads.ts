@@ -7,6 +7,11 @@ import { type Bundle, bundle } from './bundles.ts';
 export const bundleLazyClient = (): Promise<Bundle<{ createClient(options: ClientOptions): Client }>> =>
   bundle('./clients/client/lazy.ts', ['session/chunk-loader.ts', 'this.#fetch()', 'download().then(this.#fetch)']);
 
+const failure = 'Failed to fetch dynamically imported module';
+
+/** Whether a call has failed because of a fault that `drawDownloads` has brought about. */
+export const isOfMissingChunk = (error: unknown): boolean => String(error).includes(failure);
+
 /** The longest time that each chunk of a page takes: from the cache, over a good line, and over a bad one. */
 const longestMilliseconds = [5, 500, 8_000];
 
@@ -24,6 +29,6 @@ export function drawDownloads(random: Random, isOffline: boolean, wait: (millise
   return async (): Promise<void> => {
     const isFailing = areMissing;
     await wait(random.fraction() * (isFailing ? 100 : longest));
-    if (isFailing) throw new TypeError('Failed to fetch dynamically imported module');
+    if (isFailing) throw new TypeError(failure);
   };
 }

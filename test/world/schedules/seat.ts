@@ -5,6 +5,7 @@ import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
 import type { Device } from '../device.ts';
 import type { Write } from '../model/journal.ts';
 import type { Destination } from '../network/line.ts';
+import { isOfMissingChunk } from '../platform/downloads.ts';
 import type { Breakdown } from '../storage/draw.ts';
 import { Outages } from '../storage/outages.ts';
 import type { World } from '../world.ts';
@@ -148,14 +149,16 @@ export class Seat {
 
   async endLoad(): Promise<void> {
     if (this.outages.isBroken) return;
-    const failed = (error: unknown) => this.#recorder.fault('out of sync', `synced() of ${this.device.name}: ${error}`);
+    const failed = (error: unknown) =>
+      isOfMissingChunk(error) || this.#recorder.fault('out of sync', `synced() of ${this.device.name}: ${error}`);
     await this.#world.within(5 * 60_000, this.front.client.synced()).catch(failed);
   }
 
-  /** @returns undefined if a broken storage does not take the file */
+  /** @returns undefined if a broken storage does not take the file, or a chunk is missing */
   async addFile(file: File): Promise<unknown> {
     const askedAt = this.#world.now;
     return await this.front.client.files.add(file).catch((error: unknown) => {
+      if (isOfMissingChunk(error)) return;
       if (!this.outages.wasOnSince(askedAt) || !isStorageFailure(error)) throw error;
     });
   }

@@ -121,6 +121,25 @@ it('V192: asks before the storage has opened, and shows the answer only after it
   expect(asked).toHaveLength(1);
 });
 
+it.each([
+  ['a query until its answer is in', titles, 100, [400, 1_000]],
+  ['a slow query only for a while', titles, 2_000, [1_400, 1_600]],
+  ['no mutation', rename, 100, [0, 50]],
+  ['an app without a query only briefly', undefined, 100, [50, 150]],
+] as const)('V192: on a first visit, the downloads wait for %s', async (_, document, delay, [before, after]) => {
+  await using world = await World.open();
+  const { device, open } = await openApp(world);
+  device.line.delay(delay * 2);
+  const { client } = open('served');
+
+  if (document) void client.execute(document);
+
+  await world.pass(before);
+  expect(client.status.get().storage).toBe('opening');
+  await world.pass(after - before);
+  expect(client.status.get().storage).toBe('ready');
+});
+
 it('V192: a returning user costs the server no query, and gets the first result from the device', async () => {
   await using world = await World.open();
   const { asked, open, serve } = await openApp(world);
