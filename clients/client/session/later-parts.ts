@@ -90,10 +90,11 @@ export class LaterParts {
     return numbers.present;
   }
 
-  /** @returns undefined if the request names no file @throws {RequestError} */
+  /** @returns undefined if the request names no file that the device can know @throws {RequestError} */
   async filesFor(body: object): Promise<SessionFiles | undefined> {
     const [id] = attachmentIdsIn(JSON.stringify(body));
-    return id === undefined ? undefined : await this.openFiles();
+    // An app without files may have such an id in a text, and lacks the code for files offline.
+    return id !== undefined && (await this.#optional.mayHaveFiles()) ? await this.openFiles() : undefined;
   }
 }
 

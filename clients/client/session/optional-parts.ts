@@ -6,7 +6,7 @@ import { ignore } from '../../../common/ignore.ts';
 import { memoized } from '../../../common/memoized.ts';
 import type { MaybePromise } from '../../../replica/environment/turns.ts';
 import { hasWordFinder } from '../../../replica/query/text/word-finder.ts';
-import type { Manifest, ManifestType } from '../../../resolvers/manifest.ts';
+import type { Manifest, ManifestField, ManifestType } from '../../../resolvers/manifest.ts';
 import type { RequestError } from '../../connection/request-error.ts';
 import { anySignal, timeoutSignal, unlessAborted } from '../../connection/signals.ts';
 import { hasTextIndex } from '../../device/searches.ts';
@@ -33,7 +33,15 @@ function isOfFiles(type: ManifestType): boolean {
   return 'is' in type && type.is === 'attachment';
 }
 
-const hasFiles = memoized(({ types }: Manifest) => Object.values(types).some(isOfFiles));
+function holdsFiles({ kind, of, fields = {} }: ManifestField): boolean {
+  return kind === 'attachment' || [...(of ? [of] : []), ...Object.values(fields)].some(holdsFiles);
+}
+
+/** The app's own schema may show a collection's attachments as plain URLs, so the types alone do not tell. */
+const hasFiles = memoized(({ types, collections }: Manifest): boolean => {
+  const fields = collections.flatMap((collection) => Object.values(collection.fields));
+  return fields.some(holdsFiles) || Object.values(types).some(isOfFiles);
+});
 
 export class OptionalParts {
   readonly files: SessionPart<SessionFiles>;
@@ -46,7 +54,7 @@ export class OptionalParts {
   readonly #options: PartsOptions;
   readonly #all: SessionPart<unknown>[] = [];
   /** Resolves once it is known whether the storage has files. */
-  #checked: Promise<void> | undefined;
+  #checked: Promise<unknown> | undefined;
 
   constructor(session: Session, second: ChunkLoader, options: PartsOptions) {
     const { optional, storage, device, fileSettings } = options;
@@ -74,7 +82,7 @@ export class OptionalParts {
     joinTabs(lostChannelOf(device), () => this.lost.want(), anySignal([signal]));
     void shown.files.asked.then(() => this.files.want());
     this.follow();
-    this.#checked = this.#checkStoredFiles();
+    this.#checked = this.mayHaveFiles();
   }
 
   /** Call it after each task of the session's store. */
@@ -86,6 +94,14 @@ export class OptionalParts {
     if (manifest && hasFiles(manifest)) this.files.want();
     if (manifest?.reserves) this.numbers.want();
     if (store.lost.pages.get().size > 0) this.lost.want();
+  }
+
+  /** Looks into the storage too, whose files may wait for their upload or for the clean-up, and wants them if so. */
+  async mayHaveFiles(): Promise<boolean> {
+    if (this.files.isWanted) return true;
+    const entries = await partOf(this.#options.storage, this.#session.user).read(entryPrefix).catch(ignore);
+    if (entries?.size) this.files.want();
+    return this.files.isWanted;
   }
 
   /** @see SessionPart.openedIfLoaded */
@@ -113,13 +129,6 @@ export class OptionalParts {
     shown.renewEngine();
     await store.load([]);
     return 'renewed';
-  }
-
-  /** Stored files may wait for their upload, or for the clean-up. */
-  async #checkStoredFiles(): Promise<void> {
-    if (this.files.isWanted) return;
-    const entries = await partOf(this.#options.storage, this.#session.user).read(entryPrefix).catch(ignore);
-    if (entries?.size) this.files.want();
   }
 
   #partOf<Code, Part>(chunk: ChunkLoader<Code>, open: (code: Code) => MaybePromise<Part>): SessionPart<Part> {

@@ -1,7 +1,7 @@
 /** Which optional chunks a page downloads, and when. */
 import { expect, it } from 'vitest';
 import type { Result } from '../../../../clients/client/api/types.ts';
-import { attachment, sequence } from '../../../../definitions/language.ts';
+import { attachment, list, sequence } from '../../../../definitions/language.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { hashOf, photoOf } from '../files/crew.ts';
@@ -54,6 +54,27 @@ it.each(['from the start', 'after a deploy'])(
     expect(world.errors).toEqual([]);
   },
 );
+
+it('V200: a page has the code for files if its own schema hides the attachment field', async () => {
+  await using world = await World.open();
+  const typeDefs = 'type Note { title: String }';
+  const app = await openApp(world, notesWith({ images: list(attachment()) }, {}, { typeDefs }));
+
+  await app.openSynced();
+
+  expect([...app.cached]).toEqual(['files']);
+});
+
+it('V200: a plain app queues a text offline that looks like the id of a file', async () => {
+  await using world = await World.open();
+  const app = await openApp(world);
+  const { client } = await app.openSynced();
+  app.goOffline();
+
+  const { errors } = await client.execute(rename, { title: `attachment_${'0'.repeat(64)}` });
+
+  expect([errors, client.status.get().waiting]).toEqual([undefined, 1]);
+});
 
 const found = '{ notes(search: "gre") { nodes { title } } }';
 const greenTea = { data: { notes: { nodes: [{ title: 'green tea' }] } }, extensions: { source: 'device' } };

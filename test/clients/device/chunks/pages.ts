@@ -17,8 +17,11 @@ const gated: ClientBundle = await bundle('./clients/client/lazy.ts', [
 
 const access = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
 
-export const notesWith = (fields: FieldDefinitions = {}, options: { readonly search?: readonly ['title'] } = {}) =>
-  defineCollections({ notes: collection('Note', { title: string(), ...fields }, { access, ...options }) });
+export const notesWith = (
+  fields: FieldDefinitions = {},
+  options: { readonly search?: readonly ['title'] } = {},
+  site: { readonly typeDefs?: string } = {},
+) => defineCollections({ notes: collection('Note', { title: string(), ...fields }, { access, ...options }) }, site);
 
 export const titles = '{ notes { nodes { title } } }';
 
