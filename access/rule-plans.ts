@@ -4,12 +4,14 @@
  * each document that the query reads.
  * Q3. A query under a rule costs what its reader sees or what it names, never what others have.
  */
+
 import { liveLimits } from '../common/limits/live-queries.ts';
 import { mapped, SharedSteps, type Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import { costOfMatching, matching, matchingIds } from '../replica/query/plans/matching.ts';
+import { awaitIndexes, hasLateIndexes } from '../replica/query/plans/needed-index.ts';
 import { everything, unsettled } from './judgement.ts';
 import { namedIds, withNamedIds } from './narrowed-rule.ts';
 import type { ReadFrom } from './rule-filter.ts';
@@ -83,6 +85,7 @@ export class RulePlans {
 
   /** @param wanted so many matches will be read. If the plan has `next`, a walk for these should cost less. */
   *#plan(query: ReadFrom, whole: RuleFilter, wanted: number): Steps<Plan | undefined> {
+    if (hasLateIndexes(this.#reader)) yield* this.verdicts.awaitIndexes(whole);
     const rule = yield* this.#narrowed(query, whole);
     if (rule === everything) return undefined;
     const first = this.#withShortLists.get(rule) ?? new SharedSteps(this.#withLists(rule, shortList));
@@ -133,6 +136,7 @@ export class RulePlans {
     for (const join of joinsOf(rule)) {
       const { collection } = join;
       const behind = yield* this.#withLists(join.filter, most);
+      if (hasLateIndexes(this.#reader, collection)) yield* awaitIndexes(this.#reader, collection, behind.filter);
       const { documents, isExact } = costOfMatching(this.#reader, collection, behind.filter);
       if (documents <= most) {
         const search = this.#lists.get(nameOf(join)) ?? new SharedSteps(this.#idsOf(join, behind.filter));

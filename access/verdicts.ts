@@ -7,9 +7,11 @@
 import { liveLimits } from '../common/limits/live-queries.ts';
 import { memoized } from '../common/memoized.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
+import type { Steps } from '../replica/environment/turns.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
+import { awaitIndexes } from '../replica/query/plans/needed-index.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { unsettled } from './judgement.ts';
 import {
@@ -52,6 +54,9 @@ const readsIn = (join: Join, collection: string): boolean =>
 export const mayReferTo = ({ reference, countsDoubtful }: Some, id: string): Filter =>
   countsDoubtful ? { kind: 'or', filters: [refersTo(reference, id), unsettled] } : refersTo(reference, id);
 
+/** The lookups of all ids read the same index. */
+const anyId = 'any';
+
 export class Verdicts {
   readonly #reader: DocumentReader;
   readonly #predicates = new Map<RuleFilter, Predicate>();
@@ -87,6 +92,19 @@ export class Verdicts {
     return { kind: 'passes', path: pathOfJoin(join), test: (id) => typeof id === 'string' && this.holds(join, id) };
   }
 
+  /**
+   * Q100. Neither a verdict nor the reading of a subscriber's grants can pause. So a caller that can waits beforehand
+   * for the indexes by which they find the matches of `some`.
+   */
+  *awaitIndexes(rule: RuleFilter): Steps<void> {
+    for (const join of joinsOf(rule)) {
+      yield* this.awaitIndexes(join.filter);
+      if (join.kind !== 'some') continue;
+      yield* awaitIndexes(this.#reader, join.collection, this.#tested(join.filter));
+      yield* awaitIndexes(this.#reader, join.collection, this.#matchesOf(join, anyId));
+    }
+  }
+
   /** To be called after a write to the collection. */
   forget(collection: string): void {
     for (const [name, { join }] of this.#byName) if (readsIn(join, collection)) this.#byName.delete(name);
@@ -102,6 +120,10 @@ export class Verdicts {
       this.#written = undefined;
       this.forget(written.after.collection);
     }
+  }
+
+  #matchesOf(some: Some, id: string): Filter {
+    return { kind: 'and', filters: [mayReferTo(some, id), this.#tested(some.filter)] };
   }
 
   #tested(rule: RuleFilter): Filter {
@@ -125,8 +147,7 @@ export class Verdicts {
     const counts = (match: StoredDocument) => !except?.has(match.id) && joinedIds(some, match).includes(id);
     const written = this.#written?.after.collection === collection ? this.#written : undefined;
     if (written?.before !== undefined && counts(written.before) && this.allows(filter, written.before)) return true;
-    const wanted: Filter = { kind: 'and', filters: [mayReferTo(some, id), this.#tested(filter)] };
-    for (const matches of matching(this.#reader, collection, wanted))
+    for (const matches of matching(this.#reader, collection, this.#matchesOf(some, id)))
       if (matches.some((match) => match.id !== written?.after.id && counts(match))) return true;
     return false;
   }

@@ -58,6 +58,8 @@ export class QueryReads implements Disposable {
   }
 
   *#watch(reads: readonly (readonly [key: string, Read])[], view: View): Steps<void> {
+    for (const collection of new Set(reads.map(([, read]) => read.collection)))
+      yield* this.#replica.awaitRuleIndexes(collection);
     const former = [...this.#owners.values()];
     for (let from = 0; from < reads.length && !this.#isClosed; from += readsAtOnce) {
       const batch = new Map(reads.slice(from, from + readsAtOnce));

@@ -1,10 +1,12 @@
 /** Live lists and aggregates, as far as a principal may see them. */
+
 import { asError } from '../../common/as-error.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { masksOver } from '../../replica/query/filters/masks.ts';
 import type { GroupsChange, LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, ResultChange, Watched } from '../../replica/query/live/result-change.ts';
+import { hasLateIndexes } from '../../replica/query/plans/needed-index.ts';
 import type { LiveEvent, OpenLiveQuery, Replica } from '../../replica/replica.ts';
 import { type Router, routerOf } from '../audiences/router.ts';
 import type { Follower } from '../audiences/viewers.ts';
@@ -12,6 +14,8 @@ import { GuardedQuery, type WantedMasks } from '../guarded-query.ts';
 import { everything } from '../judgement.ts';
 import type { Rights } from '../rights.ts';
 import type { SightRules } from '../rule-filter.ts';
+import { conditionsOf } from '../rule-filter.ts';
+import { sightRules } from '../sight.ts';
 import { isTokenOf, tokenFor } from '../token-tags.ts';
 import { Verdicts } from '../verdicts.ts';
 import { deaf, GrantedLiveQuery, type GrantedOptions, isOpenFor, type LiveListener } from './granted-query.ts';
@@ -37,6 +41,11 @@ export const aggregates: LiveKind<LiveAggregateDefinition, GroupsChange> = {
   open: (replica, definition, notify) => replica.liveAggregate(definition, notify),
 };
 
+/** Q100. Call it before a reader follows a collection: its grants are read without a pause, and only once. */
+export function* awaitRuleIndexes({ watches: { reader } }: Replica, rights: Rights, collection: string): Steps<void> {
+  if (hasLateIndexes(reader)) yield* new Verdicts(reader).awaitIndexes(conditionsOf(sightRules(rights, collection)));
+}
+
 /** @see Replica.prepareLive */
 export const preparedLive = <Definition extends Watched, Change extends Following>(
   replica: Replica,
@@ -47,6 +56,7 @@ export const preparedLive = <Definition extends Watched, Change extends Followin
   preparedTogether(function* (keep) {
     const query = new GuardedQuery(rights, definition, kind.masksOf(definition));
     if (!query.isJoined) return keep(yield* kind.prepare(replica, query.plain));
+    yield* awaitRuleIndexes(replica, rights, definition.collection);
     const router = routerOf(replica.watches);
     const follower: Follower = { interestsIn: () => [], notify() {}, fail() {} };
     const viewer = router.follow(rights, definition.collection, follower);

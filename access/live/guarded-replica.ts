@@ -26,7 +26,7 @@ import { SeenTransactions } from '../seen-transactions.ts';
 import { checkQuery, checkRead, sightRules } from '../sight.ts';
 import { textOf } from '../text.ts';
 import { isTokenOf, retaggedFor, taggedFor, tokenFor, unloggedIn } from '../token-tags.ts';
-import { aggregates, GuardedLiveQuery, lists, preparedLive } from './guarded-live.ts';
+import { aggregates, awaitRuleIndexes, GuardedLiveQuery, lists, preparedLive } from './guarded-live.ts';
 import { type CopyListener, LiveCopy } from './live-copy.ts';
 import { type LostFileListener, watchLostFiles } from './lost-files.ts';
 import { type Owner, type ReadsListener, WatchedReads } from './watched-reads.ts';
@@ -158,6 +158,11 @@ export class GuardedReplica {
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
     this.#holdings?.checkList(definition.collection, definition.filter);
     return preparedLive(this.#replica, this.rights, lists, definition);
+  }
+
+  /** Waits for the unfinished indexes that `copy` or a watched read of the collection would need. */
+  awaitRuleIndexes(collection: string): Steps<void> {
+    return awaitRuleIndexes(this.#replica, this.rights, collection);
   }
 
   /** @throws {BadUserInputError} the query names a hidden field */

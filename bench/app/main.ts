@@ -1,7 +1,10 @@
 /**
- * `npm run bench -- app` measures an issue tracker in three parts, of which `--part NAME` chooses one.
+ * `npm run bench -- app` measures an issue tracker in four parts, of which `--part NAME` chooses one.
  *
  * `backend` measures unique values, sequences and sinks, and needs Redis.
+ *
+ * `import` measures the first requests after an import of `--issues N` and twice as many comments, beside release 0.3.0
+ * or `--with COMMIT`, which may also be the folder of a built checkout.
  *
  * `adapters` measures how a browser loads a member's issues, and needs Redis, Chromium and the packages of test/clients.
  *
@@ -10,14 +13,17 @@
  * leaves results.md alone). The keys are those of works.ts, `use`, and `workspaces` and `issues`, which repeat the chosen
  * lists on a larger site. The import always runs. Without `--part`, `--only` leaves out the other parts.
  */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { Baseline } from '../checkout.ts';
 import { Compiled } from '../children.ts';
 import { publish } from '../publish.ts';
 import { measureAdapters } from './adapters/adapters.ts';
+import { measureAfterImport } from './after-import.ts';
 import { measureBackend } from './backend/backend.ts';
 import { type Comparison, compare, type Rounds } from './comparison.ts';
 import { moreIssues, moreWorkspaces, type Rows, tracker, visits } from './data.ts';
@@ -34,6 +40,7 @@ const { values: options } = parseArgs({
     requests: { type: 'string', default: '100' },
     only: { type: 'string' },
     part: { type: 'string' },
+    with: { type: 'string' },
   },
 });
 const [issues, requests] = [Number(options.issues ?? 200_000), Number(options.requests)];
@@ -133,6 +140,13 @@ async function measureQueries(): Promise<void> {
 try {
   const isWanted = (part: string) => (options.part === undefined ? options.only === undefined : options.part === part);
   if (options.part === undefined || options.part === 'postgres') await measureQueries();
+  if (isWanted('import')) {
+    using baseline = new Baseline(options.with ?? '9fcc75e0');
+    publish(
+      'Requests after an import',
+      await measureAfterImport(compiled, baseline, Number(options.issues ?? 150_000)),
+    );
+  }
   if (isWanted('adapters'))
     publish('Loading in a browser', await measureAdapters(compiled, folder, Number(options.issues ?? 100_000)));
   if (isWanted('backend')) publish('Unique values, sequences and sinks', await measureBackend(compiled, folder));

@@ -73,7 +73,7 @@ export class Tideline implements Server, AsyncDisposable {
       const command = [join(root, 'dist/cli/main.js'), 'import', name, pathOf(name), '--url', this.url];
       await promisify(execFile)(process.execPath, command, { env });
     }
-    while (!(await this.#isIndexed())) await sleep(50);
+    await this.indexed();
     const seconds = (performance.now() - begun) / 1_000;
     await idle(this);
     for (const name of Object.keys(rows)) rmSync(pathOf(name));
@@ -121,6 +121,11 @@ export class Tideline implements Server, AsyncDisposable {
 
   heapBytes(): Promise<number> {
     return this.#child.askNumber('heap');
+  }
+
+  /** Resolves once all indexes serve. */
+  async indexed(): Promise<void> {
+    while (!(await this.#isIndexed())) await sleep(50);
   }
 
   async #isIndexed(): Promise<boolean> {

@@ -3,8 +3,10 @@
  * L65. Work that turns out to be large pauses after some milliseconds, and goes on in a later turn. Small work runs to
  *      its end at once, and does not even look at the clock.
  */
+
 import { turnLimits } from '../../common/limits/turns.ts';
 import { Backlog } from './backlog.ts';
+import { forgetWait, takeWait } from './step-waits.ts';
 import type { Timers } from './timers.ts';
 
 /** Work that may be interrupted wherever it yields, which it does after some tenths of a millisecond. */
@@ -231,15 +233,17 @@ export class Turns {
     }
   }
 
-  /** Does work of a request. @param meter is told of each later turn */
+  /** Does work of a request, which may wait for a promise (step-waits.ts). @param meter is told of each later turn */
   run<Result>(steps: Steps<Result>, meter?: Meter): MaybePromise<Result> {
-    // Small work yields once at most.
-    let step = steps.next();
-    while (!step.done) {
-      step = steps.next();
-      if (!step.done && this.isOver) return this.runLater(steps, meter);
+    for (let isFirst = true; ; isFirst = false) {
+      forgetWait();
+      const step = steps.next();
+      if (step.done) return step.value;
+      const wait = takeWait();
+      if (wait !== undefined) return wait.then(() => this.runLater(steps, meter));
+      // Small work yields once at most.
+      if (!isFirst && this.isOver) return this.runLater(steps, meter);
     }
-    return step.value;
   }
 
   /** Like `run`, from a later turn on. */

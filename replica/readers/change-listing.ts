@@ -3,12 +3,14 @@
  * L54. It walks the order of touches, or searches the reader's documents by the indexes of the filter and the rule,
  *      whichever reads fewer documents. Both ways list the same. A search does not need the order to be built.
  */
+
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Position } from '../crdt/version.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import type { Filter } from '../query/filters/filter.ts';
 import { addMatches, dependentsOf, judgedAtOnce, upToJudged } from '../query/past/timeline.ts';
 import { costOfMatching } from '../query/plans/matching.ts';
+import { awaitIndexes } from '../query/plans/needed-index.ts';
 import type { Place } from '../state/indexes/touch-indexes.ts';
 import { sorted } from '../values/merge-sort.ts';
 import { compareStrings } from '../values/value.ts';
@@ -70,6 +72,7 @@ function* cheaperSearch(changes: ReaderChanges, after: Place, end: Place | undef
   // Without its former contents, each document in sight may have matched.
   const wanted = past.isWhole(collection) ? filter : undefined;
   const search = yield* upToJudged(() => walked, ruleOf(copy.request).restrict(past.shown, wanted));
+  if (search !== undefined) yield* awaitIndexes(past.shown, collection, search);
   const most = Math.min(walked / 2, liveLimits.liveDocuments);
   return search && costOfMatching(past.shown, collection, search).documents <= most ? search : undefined;
 }

@@ -97,7 +97,12 @@ export function putTogether(given: WiringOptions): Parts {
   const { writeObserver, lateRemovals } = options;
   const { viewMilliseconds, retryMilliseconds, contextMilliseconds, appliedDocuments } = timing;
 
-  const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
+  const state = new ReplicaState({
+    prefix,
+    now: () => timers.now(),
+    viewMilliseconds,
+    builds: tableWriter.indexBuilder,
+  });
   const readers = new Readers(state, log, waiters, statusWatch);
   if (journal) state.watch(evictionMarks(journal, tableWriter, logger));
   if (lateRemovals) connect(lateRemovals, state);

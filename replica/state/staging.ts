@@ -41,6 +41,7 @@ export class Staging {
       count: (collection) => this.#indexes.count(collection),
       indexes: (collection) => durable.indexes(collection),
       index: (collection, path) => this.#indexes.index(collection, path),
+      lateIndexes: durable.lateIndexes,
       documentsWith: (attachment) => durable.documentsWith(attachment),
       noteQuery: (how, note) => durable.noteQuery(how, note),
     });

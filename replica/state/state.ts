@@ -12,6 +12,7 @@ import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../names/causality-token.ts';
+import { type IndexBuilds, LateIndexes } from '../query/indexes/late-indexes.ts';
 import { readObserver } from '../query/indexes/read-observer.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
@@ -36,6 +37,8 @@ export interface StateOptions {
   readonly prefix: Prefix;
   readonly now: () => number;
   readonly viewMilliseconds: number;
+  /** Without it, readers never wait for an index. */
+  readonly builds?: IndexBuilds;
 }
 
 export class ReplicaState implements LogPlace, Shown {
@@ -59,7 +62,7 @@ export class ReplicaState implements LogPlace, Shown {
   /** The number of queries so far, by how they found their documents. */
   readonly queries = { index: 0, scan: 0 };
 
-  constructor({ prefix, now, viewMilliseconds }: StateOptions) {
+  constructor({ prefix, now, viewMilliseconds, builds }: StateOptions) {
     this.#prefix = prefix;
     this.#shownAt = prefix.head;
     const { ancestry } = prefix;
@@ -77,6 +80,7 @@ export class ReplicaState implements LogPlace, Shown {
       count: (collection) => this.#counts.of(collection),
       indexes: (collection) => this.#prefix.documents.indexes.shapesOf(collection),
       index: (collection, path) => this.#indexes.get(collection, path),
+      lateIndexes: builds && new LateIndexes(builds),
       documentsWith: (attachment) => this.#indexes.documentsWith(attachment),
       noteQuery: (how, note) => {
         this.queries[how] += 1;

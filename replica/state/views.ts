@@ -2,12 +2,14 @@
  * Read views. While a view is open, it keeps the former state of each document that changes. A view that is open for
  * too long is closed, because it takes memory.
  */
+
 import { HistoryUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Selection } from '../query/filters/selection.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
 import type { DocumentKey, DocumentReader, QueryNote } from '../query/indexes/document-reader.ts';
 import type { IndexShape } from '../query/indexes/index-shape.ts';
+import { LateIndexes } from '../query/indexes/late-indexes.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import { observedSelection, readObserver } from '../query/indexes/read-observer.ts';
 import { allIn, ifMatch } from '../query/indexes/scan.ts';
@@ -38,7 +40,8 @@ export function shown(
 }
 
 /** The counts and indexes that belong to a reader's states. */
-type KeptBeside = Pick<Required<DocumentReader>, 'count' | 'indexes' | 'index' | 'documentsWith' | 'noteQuery'>;
+type KeptBeside = Pick<Required<DocumentReader>, 'count' | 'indexes' | 'index' | 'documentsWith' | 'noteQuery'> &
+  Pick<DocumentReader, 'lateIndexes'>;
 
 /** Reads the present states of the documents that exist and are not hidden. */
 export class CurrentReader implements DocumentReader {
@@ -103,6 +106,10 @@ export class CurrentReader implements DocumentReader {
 
   index(collection: string, path: Path): SortedIndex | undefined {
     return this.#beside.index(collection, path);
+  }
+
+  get lateIndexes(): LateIndexes | undefined {
+    return this.#beside.lateIndexes;
   }
 
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined {
@@ -188,6 +195,8 @@ export class OpenView implements WholeView {
   readonly token: string;
   readonly openedAtMilliseconds: number;
   readonly version: Version;
+  /** Its own, because only the owner of this view knows whether its work can be run again. */
+  readonly lateIndexes: LateIndexes | undefined;
   readonly #current: CurrentReader;
   readonly #closed: () => void;
   #state: 'open' | 'closed' | 'abandoned' = 'open';
@@ -201,6 +210,7 @@ export class OpenView implements WholeView {
   ) {
     this.#current = current;
     this.version = version;
+    this.lateIndexes = current.lateIndexes && new LateIndexes(current.lateIndexes.builds);
     this.token = token;
     this.openedAtMilliseconds = openedAtMilliseconds;
     this.#closed = closed;

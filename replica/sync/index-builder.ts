@@ -1,64 +1,107 @@
 /** Builds the indexes that a prefix lacks (P91), and settles all, in short turns, while it is read and written to. */
+
 import type { Logger } from '../../common/logger.ts';
+import type { Timers } from '../environment/timers.ts';
 import type { Turns } from '../environment/turns.ts';
+import type { IndexBuilds } from '../query/indexes/late-indexes.ts';
+import type { IndexedPath } from '../query/indexes/sorted-index.ts';
 import type { PrefixDocuments } from '../state/prefix/prefix-documents.ts';
+import { IndexWaits } from './index-waits.ts';
 
 /** A tenth of a second or two to settle. With fewer, each page would take fewer changes at once. */
 const manyPending = 65_536;
 
-export class IndexBuilder {
-  readonly #turns: Turns;
-  readonly #logger: Logger;
-  readonly #advanced: () => void;
-  /** The documents whose indexes are being built. */
+export interface IndexBuilderOptions {
+  readonly timers: Timers;
+  readonly turns: Turns;
+  readonly logger: Logger;
+  /** Called after each step of a build. */
+  readonly indexed?: () => void;
+}
+
+export class IndexBuilder implements IndexBuilds {
+  readonly #options: IndexBuilderOptions;
+  readonly #makeRoom: () => Promise<void>;
+  readonly #waits: IndexWaits;
+  /** The documents whose indexes it keeps; undefined before the start and after the stop. */
   #documents: PrefixDocuments | undefined;
+  /** The documents for which a build is under way. */
+  #building: PrefixDocuments | undefined;
   #isSettling = false;
   /** How many indexes turned out to be damaged. */
   damaged = 0;
 
-  /** @param advanced called after each step of a build */
-  constructor(turns: Turns, logger: Logger, advanced: () => void = () => {}) {
-    this.#advanced = advanced;
-    this.#turns = turns;
-    this.#logger = logger;
+  /** @param makeRoom called if too much of the indexes is in memory */
+  constructor(options: IndexBuilderOptions, makeRoom: () => Promise<void>) {
+    this.#options = options;
+    this.#makeRoom = makeRoom;
+    this.#waits = new IndexWaits(options.timers);
   }
 
-  /**
-   * Builds what there is to build; does nothing if that is under way.
-   * @param makeRoom called if too much of the indexes is in memory
-   */
-  async build(documents: PrefixDocuments, makeRoom: () => Promise<void>): Promise<void> {
-    if (this.#documents === documents) return;
+  /** Builds the indexes of these documents from now on. */
+  begin(documents: PrefixDocuments): void {
     this.#documents = documents;
-    const { indexes } = documents;
-    for (const index of indexes.store.takeDamaged()) {
+    this.#waits.keepOnly(() => false);
+    void this.build();
+  }
+
+  isBuilding(collection?: string): boolean {
+    return this.#documents?.indexes.isBuilding(collection) ?? false;
+  }
+
+  hurry(index: IndexedPath): Promise<void> | undefined {
+    if (!this.#documents?.indexes.hurry(index.collection, index.path)) return undefined;
+    // A reader may be in the middle of a change of the documents, so the build begins in a later turn.
+    return this.#waits.join(index, () => void this.#options.turns.later('background').then(() => this.build()));
+  }
+
+  /** Builds what there is to build; does nothing if that is under way. */
+  async build(): Promise<void> {
+    const documents = this.#documents;
+    if (documents === undefined || this.#building === documents) return;
+    this.#building = documents;
+    const { logger } = this.#options;
+    for (const index of documents.indexes.store.takeDamaged()) {
       this.damaged += 1;
-      this.#logger.error(index, 'an index in the data folder is damaged: it is built again');
+      logger.error(index, 'an index in the data folder is damaged: it is built again');
     }
     try {
-      while (!indexes.isBuilt && this.#documents === documents) {
-        indexes.build(documents);
-        this.#advanced();
-        this.keepSettled(documents);
-        if (indexes.store.excess > 0 || indexes.store.isCrowded) await makeRoom();
-        // The disk does not take them now.
-        if (indexes.store.excess > 0) break;
-        await this.#turns.pause('background');
-      }
+      await this.#buildInTurns(documents);
     } catch (error) {
-      this.#logger.error({ err: error }, 'an index cannot be built: queries scan its collection');
+      logger.error({ err: error }, 'an index cannot be built: queries scan its collection');
     }
-    if (this.#documents === documents) this.#documents = undefined;
+    if (this.#building === documents) this.#building = undefined;
+    if (this.#documents === documents) this.#endWaits(documents);
+  }
+
+  async #buildInTurns(documents: PrefixDocuments): Promise<void> {
+    const { indexes } = documents;
+    while (!indexes.isBuilt && this.#documents === documents) {
+      indexes.build(documents);
+      this.#options.indexed?.();
+      this.#endWaits(documents);
+      this.keepSettled(documents);
+      if (indexes.store.excess > 0 || indexes.store.isCrowded) await this.#makeRoom();
+      // The disk does not take them now.
+      if (indexes.store.excess > 0) return this.#waits.giveUp();
+      await this.#options.turns.pause('background');
+    }
+  }
+
+  /** Lets the readers go on whose indexes are whole, or cannot be built. */
+  #endWaits({ indexes }: PrefixDocuments): void {
+    this.#waits.keepOnly(({ collection, path }) => indexes.hurry(collection, path));
   }
 
   /** Q80. Settles many pending changes in short turns, so that no reader has to in one. */
   keepSettled({ indexes: { store } }: PrefixDocuments): void {
     if (this.#isSettling || store.pendingCount < manyPending) return;
     this.#isSettling = true;
-    void this.#turns
+    const { turns, logger } = this.#options;
+    void turns
       .later('background')
-      .then(() => this.#turns.inBackground(store.settle()))
-      .catch((error: unknown) => this.#logger.error({ err: error }, 'an index cannot take its changes'))
+      .then(() => turns.inBackground(store.settle()))
+      .catch((error: unknown) => logger.error({ err: error }, 'an index cannot take its changes'))
       .finally(() => {
         this.#isSettling = false;
       });
@@ -66,5 +109,6 @@ export class IndexBuilder {
 
   stop(): void {
     this.#documents = undefined;
+    this.#waits.keepOnly(() => false);
   }
 }

@@ -70,7 +70,7 @@ export class TableWriter {
 
   constructor(options: TableWriterOptions) {
     this.#options = options;
-    this.indexBuilder = new IndexBuilder(options.turns, options.logger, options.indexed);
+    this.indexBuilder = new IndexBuilder(options, () => this.flush());
   }
 
   /**
@@ -102,7 +102,7 @@ export class TableWriter {
     if (!isWhole) this.#writeAllInTurn(prefix);
     // P92. Beside a site, the start has looked for damage.
     else if (!this.#options.tables.keepEntries) void this.#check(prefix);
-    this.#buildIndexes();
+    this.indexBuilder.begin(prefix.documents);
     this.#schedule();
   }
 
@@ -155,14 +155,10 @@ export class TableWriter {
     if (this.#stopped) return;
     this.#timer = this.#options.timers.after(this.#options.intervalMilliseconds, () => {
       this.#bursts?.tick();
-      this.#buildIndexes();
+      void this.indexBuilder.build();
       void this.#sweep();
       void this.flush().then(() => this.#schedule());
     });
-  }
-
-  #buildIndexes(): void {
-    if (this.#prefix) void this.indexBuilder.build(this.#prefix.documents, () => this.flush());
   }
 
   /** P28. Deletes old removals, in short turns. */

@@ -16,6 +16,7 @@ import type { Token } from '../names/causality-token.ts';
 import type { Selection } from '../query/filters/selection.ts';
 import { type DocumentKey, indexesOf, type QueryNote } from '../query/indexes/document-reader.ts';
 import type { IndexShape } from '../query/indexes/index-shape.ts';
+import type { LateIndexes } from '../query/indexes/late-indexes.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import { allIn, ifMatch, matchesAmong } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
@@ -278,6 +279,10 @@ export class PrivateView extends RunNotes implements WholeWriter {
   index(collection: string, path: Path): SortedIndex | undefined {
     this.#noteQuery(collection);
     return this.#indexes.index(collection, path);
+  }
+
+  get lateIndexes(): LateIndexes | undefined {
+    return this.#base.lateIndexes;
   }
 
   loggedIndex(collection: string, path: Path): SortedIndex | undefined {

@@ -12,7 +12,7 @@ import type { CounterGuard } from '../counter-guard.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import type { Timers } from '../environment/timers.ts';
+import { pause, type Timers } from '../environment/timers.ts';
 import { atOnce, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import type { StagedTransaction } from '../history/staged.ts';
@@ -238,8 +238,13 @@ export class Transactions {
 
   /** C25. Undefined if the commit lacks no index. */
   #waitForIndex(commit: Commit): Promise<void> | undefined {
-    if (commit.unbuilt && this.#logged.hurry(commit.unbuilt.index))
-      return new Promise((resolve) => this.#options.timers.after(indexPollMilliseconds, resolve));
+    const { state, timers } = this.#options;
+    const index = commit.unbuilt?.index;
+    if (index && this.#logged.hurry(index)) {
+      // This starts the build at once. The commit has its own time limit, and cannot scan after that of the readers.
+      void state.durable.lateIndexes?.builds.hurry(index);
+      return pause(timers, indexPollMilliseconds);
+    }
     commit.unbuilt = undefined;
     return undefined;
   }

@@ -132,6 +132,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Wh
   count: (collection) => writer.count(collection),
   indexes: writer.indexes?.bind(writer),
   index: (collection, path) => writer.index(collection, path),
+  lateIndexes: writer.lateIndexes,
   loggedIndex: (collection, path) => writer.loggedIndex(collection, path),
   documentsWith: (attachment) => writer.documentsWith(attachment),
   noteQuery: (how, note) => writer.noteQuery(how, note),

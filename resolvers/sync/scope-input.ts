@@ -146,6 +146,7 @@ export async function addScope(source: SyncSource, input: ScopeInput, request: S
   try {
     const definition = checkedDefinition(input, context);
     checkWindow(input);
+    await context.turns.run(context.replica.awaitRuleIndexes(definition.name));
     const start = await startOf(input, after, source, context);
     const plan = await context.turns.run(scopePlanOf(definition, input, context, schema));
     checkWindows(plan, source);

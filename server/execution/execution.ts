@@ -30,6 +30,7 @@ import type { Admissions } from '../subscriptions/admissions.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscriptions/subscriptions.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
+import { IndexPatience } from './index-patience.ts';
 import type { LogEnd } from './log-end.ts';
 import { Mutations } from './mutations.ts';
 import { Preparer } from './preparer.ts';
@@ -348,15 +349,22 @@ export class Execution {
     return waitForTokens(this.#options.replica, tokens, request);
   }
 
-  async #query(operation: Operation, request: OperationRequest): Promise<Result> {
+  async #query(
+    operation: Operation,
+    request: OperationRequest,
+    patience = new IndexPatience(this.#options),
+  ): Promise<Result> {
     const runner = this.#runner;
     // It reads no documents, so it is answered before the replica is ready, too.
     if (operation.isIntrospection) return await runner.execute(operation, request, { turns: runner.turnsOf(request) });
     using view = this.#options.replica.read();
     const context = runner.contextOf(request, view);
+    patience.begin(view);
     const executed = runner.execute(operation, request, context);
     const shown = executed instanceof Promise ? await executed : executed;
-    return shows(context.replica.tokenFor(view.token), shown, context.warnings);
+    const indexed = patience.end();
+    if (indexed === undefined) return shows(context.replica.tokenFor(view.token), shown, context.warnings);
+    return indexed.then(() => runner.metered(request, () => this.#query(operation, request, patience)));
   }
 
   #subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {

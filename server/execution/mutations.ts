@@ -1,4 +1,5 @@
 /** Runs each mutation in one transaction, and commits it: once for all requests with the same idempotency key. */
+
 import { authorOf } from '../../access/author.ts';
 import { erasedError } from '../../access/erasure.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
@@ -22,6 +23,7 @@ import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
+import { IndexPatience } from './index-patience.ts';
 import { upsertsOnly } from './only-erased.ts';
 import { finalExtensions, isOnlyAssumedTemporary, RepeatedRefusals } from './repeated-refusals.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
@@ -34,12 +36,22 @@ function checkEffects({ device, transaction, turns }: Context): MaybePromise<unk
   return effects && transaction && turns.runNow(transaction.requestInSteps((writer) => effects.check(writer)));
 }
 
+/** What stays the same if a mutation runs again. */
+interface Mutation {
+  readonly operation: Operation;
+  readonly request: OperationRequest;
+  readonly earlier: EarlierWrite | undefined;
+  readonly patience: IndexPatience;
+}
+
+type MutationsOptions = RunnerOptions & { readonly elapsed: () => number };
+
 export class Mutations {
-  readonly #options: RunnerOptions;
+  readonly #options: MutationsOptions;
   readonly #runner: Runner;
   readonly #refusals: RepeatedRefusals;
 
-  constructor(options: RunnerOptions & { readonly elapsed: () => number }, runner: Runner) {
+  constructor(options: MutationsOptions, runner: Runner) {
     this.#options = options;
     this.#runner = runner;
     this.#refusals = new RepeatedRefusals(options.elapsed);
@@ -93,47 +105,59 @@ export class Mutations {
   }
 
   #run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
-    // A27. Its idempotency key stays unused.
-    if (isDryRun(request)) return this.#runIn(this.#options.replica.begin(earlier), operation, request);
-    const key = idempotencyKeyOf(request);
-    if (key !== undefined) return this.#runOnce(key, earlier, operation, request);
-    const { replica } = this.#options;
-    if (!operation.repetition.isPlanned || isFromDevice(request))
-      return this.#runIn(replica.begin(earlier), operation, request);
-    const transaction = replica.begin(earlier);
-    const context = this.#runner.contextOf(request, transaction.reader, transaction);
-    const data = operation.repetition.execute(request.variables, context, undefined);
-    invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
-    if (data !== undefined) return this.#commit(transaction, { data }, operation, request, context.warnings);
-    // Unlike a query, a mutation cannot start over in the same context: the failed plan has written.
-    transaction.close();
-    return this.#runIn(replica.begin(earlier), operation, request);
+    return this.#attempt({ operation, request, earlier, patience: new IndexPatience(this.#options) });
   }
 
-  async #runOnce(
-    key: IdempotencyKey,
-    earlier: EarlierWrite | undefined,
-    operation: Operation,
-    request: OperationRequest,
-  ): Promise<Result> {
+  #attempt(mutation: Mutation): Promise<Result> {
+    const { operation, request, earlier, patience } = mutation;
+    const { replica } = this.#options;
+    // A27. Its idempotency key stays unused.
+    if (isDryRun(request)) return this.#runIn(replica.begin(earlier), mutation);
+    const key = idempotencyKeyOf(request);
+    if (key !== undefined) return this.#runOnce(key, mutation);
+    if (!operation.repetition.isPlanned || isFromDevice(request)) return this.#runIn(replica.begin(earlier), mutation);
+    const transaction = replica.begin(earlier);
+    const context = this.#runner.contextOf(request, transaction.reader, transaction);
+    patience.begin(transaction.reader);
+    const data = operation.repetition.execute(request.variables, context, undefined);
+    invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
+    const indexed = patience.end();
+    if (data !== undefined && indexed === undefined)
+      return this.#commit(transaction, { data }, operation, request, context.warnings);
+    // Unlike a query, a mutation cannot start over in the same context: the failed plan has written.
+    transaction.close();
+    return indexed ? this.#attemptAfter(indexed, mutation) : this.#runIn(replica.begin(earlier), mutation);
+  }
+
+  #attemptAfter(indexed: Promise<void>, mutation: Mutation): Promise<Result> {
+    return indexed.then(() => this.#runner.metered(mutation.request, () => this.#attempt(mutation)));
+  }
+
+  async #runOnce(key: IdempotencyKey, mutation: Mutation): Promise<Result> {
+    const { operation, request, earlier } = mutation;
     try {
       const begun = await this.#options.replica.beginOnce(key, earlier);
       if ('token' in begun) return await this.#answer(begun, {}, operation, request, undefined);
-      return await this.#runIn(begun, operation, request);
+      return await this.#runIn(begun, mutation);
     } catch (error) {
       return this.#undone(error);
     }
   }
 
-  async #runIn(transaction: Transaction, operation: Operation, request: OperationRequest): Promise<Result> {
+  async #runIn(transaction: Transaction, mutation: Mutation): Promise<Result> {
+    const { operation, request, patience } = mutation;
     try {
       const context = this.#runner.contextOf(request, transaction.reader, transaction);
       using sharing = context.memory.share();
       effectCheckOf(context.device)?.begin(context.reader);
+      patience.begin(transaction.reader);
       const executed = this.#runner.executeWithoutPlan(operation, request, context);
       // Only a mutation that pauses keeps its drafts while others make theirs.
       if (!(executed instanceof Promise)) sharing[Symbol.dispose]();
       const first = executed instanceof Promise ? await executed : executed;
+      const indexed = patience.end();
+      // Not awaited here, so that the transaction and its idempotency key are given up during the wait.
+      if (indexed !== undefined) return this.#attemptAfter(indexed, mutation);
       if (first.errors !== undefined) return 'data' in first ? { errors: first.errors, data: null } : first;
       const checked = checkEffects(context);
       if (checked instanceof Promise) await checked;

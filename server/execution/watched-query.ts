@@ -3,6 +3,7 @@
  * L82. It is executed again, at one version, when one of its reads is outdated. Only a different result is an event.
  * L84. It has one execution at a time and rests after each, so the changes of a burst become one event.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { shortHash } from '../../access/text.ts';
@@ -21,6 +22,7 @@ import type { Operation } from '../operation/operation-cache.ts';
 import type { OperationRequest, Prepared } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
 import { jsonPieces } from '../traffic/json-pieces.ts';
+import { IndexPatience } from './index-patience.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 
 export interface WatchServices extends Pick<RunnerOptions, 'replica' | 'rightsOf' | 'turns' | 'spending'> {
@@ -143,9 +145,9 @@ export class WatchedQuery {
     await sleep(Math.ceil(rest), undefined, { ref: false });
   }
 
-  async #execute(request: Request): Promise<void> {
+  async #execute(request: Request, patience = new IndexPatience(this.#services)): Promise<void> {
     const { replica, rightsOf, runner } = this.#services;
-    this.#served = this.#waiting.splice(0);
+    this.#served = [...(this.#served ?? []), ...this.#waiting.splice(0)];
     this.#isOutdated = false;
     // A custom resolver that never returns would keep all later readers waiting, too.
     this.#after(operationLimits.viewMilliseconds, () =>
@@ -154,7 +156,10 @@ export class WatchedQuery {
     using view = replica.read();
     const context = runner.contextOf(request, view);
     const run = (recorded: Context) => runner.execute(this.#operation, request, recorded);
+    patience.begin(view);
     const result = await runner.metered(request, () => this.#reads.execute({ view, context, rightsOf, run }));
+    const indexed = patience.end();
+    if (indexed !== undefined) return this.#executeAfter(indexed, request, patience);
     const about = {
       errors: result.errors,
       token: context.replica.tokenFor(view.token),
@@ -170,6 +175,16 @@ export class WatchedQuery {
     if (event.change?.patch.length) this.listener?.next(event);
     for (const resolve of this.#served) resolve();
     this.#served = undefined;
+  }
+
+  async #executeAfter(indexed: Promise<void>, request: Request, patience: IndexPatience): Promise<void> {
+    try {
+      await indexed;
+    } catch {
+      // The replica cannot serve yet, and the next execution waits until it can.
+      return this.#outdate();
+    }
+    if (!this.#isClosed) await this.#execute(request, patience);
   }
 
   #after(milliseconds: number, call: () => void): void {

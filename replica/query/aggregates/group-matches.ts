@@ -3,6 +3,7 @@
  * Q22. If one index decides the filter and has all fields that the groups read, counts, minima and maxima come from its
  *      keys. They cost by the number of different keys, and read no document.
  */
+
 import type { Steps } from '../../environment/turns.ts';
 import { CollatedText } from '../../values/value.ts';
 import { formAt, isIdPath } from '../filters/fields.ts';
@@ -14,6 +15,7 @@ import { placeOfValue } from '../plans/index-fit.ts';
 import { compileEntryKeys } from '../plans/index-order.ts';
 import { alikeEntries, type IndexRanges } from '../plans/index-ranges.ts';
 import { matchesBy } from '../plans/matching.ts';
+import { neededForMatches } from '../plans/needed-index.ts';
 import type { Planner } from '../plans/planner.ts';
 import { plannerFor } from '../plans/searching-planner.ts';
 import { Grouping, type GroupingDefinition, isByMembers, readPaths } from './grouping.ts';
@@ -42,8 +44,8 @@ export function* groupMatches(
   options: GroupingOptions,
 ): Steps<{ readonly grouping: Grouping; readonly isFromKeys: boolean }> {
   const paths = pathsUnder(masks, readPaths(definition));
-  const planner = yield* plannerFor(reader, collection, filter);
   const wanted = masks.length === 0 && mayUseKeys(definition, options.mayShrink) ? paths : undefined;
+  const planner = yield* plannerFor(reader, collection, filter, (trial) => neededForMatches(trial, wanted));
   const search = planner.search(wanted);
   if (planner.isFromKeys(search, wanted)) {
     const grouping = yield* groupKeys(planner, search, definition, options);

@@ -5,6 +5,7 @@ import type { SelectingReader } from '../filters/selection.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { IndexField } from './index-fields.ts';
 import type { IndexShape } from './index-shape.ts';
+import type { LateIndexes } from './late-indexes.ts';
 import type { SortedIndex } from './sorted-index.ts';
 
 export type DocumentKey = Pick<StoredDocument, 'collection' | 'id'>;
@@ -25,6 +26,8 @@ export interface DocumentReader extends Partial<SelectingReader> {
    * every turn.
    */
   index(collection: string, path: Path): SortedIndex | undefined;
+  /** Undefined if nobody builds the unfinished indexes of this reader. */
+  readonly lateIndexes?: LateIndexes | undefined;
   /**
    * All documents that contain an attachment in the present version, and perhaps others: the caller checks what
    * it needs to know. It may be read only in the turn in which it was asked for. Undefined as long as their

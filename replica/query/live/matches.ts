@@ -4,6 +4,7 @@
  * those past `first`: when a document leaves a full result, the next one is known at once. With `first: 0` it only
  * counts.
  */
+
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
 import { compileFilter, compileMasks, type Predicate } from '../filters/filter.ts';
@@ -11,8 +12,8 @@ import { masksOver } from '../filters/masks.ts';
 import { compilePrecedes, type Precedes, sortDocuments } from '../filters/order.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { costOfMatching, countMatches } from '../plans/matching.ts';
-import { inOrder, orderedPlan, sortedMatches } from '../plans/ordered-plan.ts';
-import { plannerFor } from '../plans/searching-planner.ts';
+import { awaitIndexes } from '../plans/needed-index.ts';
+import { inOrder, orderedPlan, orderedPlannerFor, sortedMatches } from '../plans/ordered-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 import { DocumentList } from './document-list.ts';
@@ -138,7 +139,10 @@ export class Matches {
 
   *#readFirst(reader: DocumentReader, most: number): Steps<void> {
     const { collection, filter, isCounted } = this.#definition;
-    if (this.#isCount) this.#isIndexed = costOfMatching(reader, collection, filter).isExact;
+    if (this.#isCount) {
+      yield* awaitIndexes(reader, collection, filter);
+      this.#isIndexed = costOfMatching(reader, collection, filter).isExact;
+    }
     const total = this.#isCount ? undefined : yield* this.#read(reader, this.#first + this.#slack, most);
     if (total !== undefined) this.#total = total;
     else if (this.#isCount || isCounted !== false) this.#total = yield* countMatches(reader, collection, filter);
@@ -173,7 +177,7 @@ export class Matches {
    */
   *#window(reader: DocumentReader, wanted: number): Steps<Window | undefined> {
     const { collection, filter, order } = this.#definition;
-    const plan = orderedPlan(yield* plannerFor(reader, collection, filter), order, wanted);
+    const plan = orderedPlan(yield* orderedPlannerFor(reader, collection, filter, order, wanted), order, wanted);
     if (plan === undefined) return undefined;
     const { isExact } = plan;
     const entries = plan.entries.length;

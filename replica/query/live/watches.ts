@@ -108,6 +108,7 @@ export function readerBefore(changes: readonly DocumentChange[], present: Docume
     count: (collection) => indexes.count(collection),
     indexes: (collection) => indexesOf(present, collection),
     index: (...named) => indexes.index(...named),
+    lateIndexes: present.lateIndexes,
     documentsWith: (attachment) => present.documentsWith(attachment),
     noteQuery: (how) => present.noteQuery(how),
   };

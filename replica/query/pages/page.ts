@@ -12,7 +12,7 @@ import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { countMatches } from '../plans/matching.ts';
-import { orderedPlan } from '../plans/ordered-plan.ts';
+import { orderedPlan, orderedPlannerFor } from '../plans/ordered-plan.ts';
 import { plannerFor } from '../plans/searching-planner.ts';
 import { collectedPage } from './collected-page.ts';
 import { orderedPage } from './ordered-page.ts';
@@ -35,11 +35,12 @@ export function* readPage(
 function* plannedPage(reader: DocumentReader, request: PageRequest, cut: PageCut): Steps<Page> {
   const { collection, filter, order, masks = [] } = request;
   const { first, last, offset } = cut;
-  const planner = yield* plannerFor(reader, collection, filter);
   const wanted =
     offset > indexLimits.sortedOffset ? undefined : offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
-  const plan = masks.length === 0 ? orderedPlan(planner, order, wanted) : undefined;
-  return yield* plan === undefined ? collectedPage(planner, order, cut, masks) : orderedPage(plan, order, cut);
+  if (masks.length > 0) return yield* collectedPage(yield* plannerFor(reader, collection, filter), order, cut, masks);
+  const planner = yield* orderedPlannerFor(reader, collection, filter, order, wanted);
+  const plan = orderedPlan(planner, order, wanted);
+  return yield* plan === undefined ? collectedPage(planner, order, cut) : orderedPage(plan, order, cut);
 }
 
 /** Nearly always, the caller only wants the count, which needs no order. */

@@ -1,4 +1,5 @@
 /** Finds and counts all matches of a filter, in any order, by the search that the planner chooses. */
+
 import type { Steps } from '../../environment/turns.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compileFilter, type Filter } from '../filters/filter.ts';
@@ -7,6 +8,7 @@ import type { DocumentReader } from '../indexes/document-reader.ts';
 import { scanned, selected } from '../indexes/scan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { alikeEntries, entriesAtOnce, type IndexRanges, passingEntries } from './index-ranges.ts';
+import { type NeededIndex, neededForMatches } from './needed-index.ts';
 import { isExact, Planner, type Search } from './planner.ts';
 import { plannerFor } from './searching-planner.ts';
 
@@ -71,6 +73,7 @@ function* idsOf(search: Exclude<Search, { readonly kind: 'union' }>): Generator<
 }
 
 const noPaths: readonly Path[] = [];
+const neededForIds: NeededIndex = (planner) => neededForMatches(planner, noPaths);
 
 /** The ids of all matches, in batches. Like a count, it reads no document if an index decides the filter. */
 export function* matchingIds(
@@ -78,7 +81,7 @@ export function* matchingIds(
   collection: string,
   filter: Filter | undefined,
 ): Generator<readonly string[], void, undefined> {
-  const planner = yield* asEmptyBatches(plannerFor(reader, collection, filter));
+  const planner = yield* asEmptyBatches(plannerFor(reader, collection, filter, neededForIds));
   const search = planner.search(noPaths);
   if (planner.isFromKeys(search, noPaths)) yield* idsOf(search);
   else for (const matches of matchesBy(planner, search, noPaths)) yield matches.map(({ id }) => id);
@@ -86,7 +89,7 @@ export function* matchingIds(
 
 /** Q21. The number of matches. It reads no document if the fields of one index decide the filter. */
 export function* countMatches(reader: DocumentReader, collection: string, filter: Filter | undefined): Steps<number> {
-  const planner = yield* plannerFor(reader, collection, filter);
+  const planner = yield* plannerFor(reader, collection, filter, neededForIds);
   const search = planner.search(noPaths);
   if (search?.kind === 'ranges' && isExact(search)) return search.length;
   let count = 0;

@@ -1,6 +1,9 @@
 /** Plans that read the matches of a query in its order, from an index that has this order. */
+
 import { PayloadTooLargeError } from '../../../common/errors.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { Steps } from '../../environment/turns.ts';
+import type { Path } from '../../values/keypath.ts';
 import type { Filter } from '../filters/filter.ts';
 import { type OrderField, sortDocuments } from '../filters/order.ts';
 import { selectionOf } from '../filters/selection.ts';
@@ -10,8 +13,9 @@ import type { StoredDocument } from '../stored-document.ts';
 import { listedIds } from './conditions.ts';
 import { type IndexFit, withLists } from './index-fit.ts';
 import { orderIn, plainOrder } from './index-order.ts';
-import { type IndexRanges, prefixesIn } from './index-ranges.ts';
+import { entriesAtOnce, type IndexRanges, prefixesIn } from './index-ranges.ts';
 import { type Batches, candidatesOf, matchesBy, restOf } from './matching.ts';
+import { neededForMatches, readsMuch } from './needed-index.ts';
 import { type IndexOrder, OrderedEntries } from './ordered-entries.ts';
 import { costOfEntry, costs, isExact, type Planner } from './planner.ts';
 import { plannerFor } from './searching-planner.ts';
@@ -160,6 +164,39 @@ export function* inOrder(
   }
 }
 
+/** Like `plannerFor`, for a query that may read its matches by `orderedPlan`. */
+export const orderedPlannerFor = (
+  reader: DocumentReader,
+  collection: string,
+  filter: Filter | undefined,
+  order: readonly OrderField[],
+  wanted: number | undefined,
+): Steps<Planner> => plannerFor(reader, collection, filter, (trial) => neededForOrder(trial, order, wanted));
+
+/** Q102. The unfinished index that serves a sorted query best; undefined if the others serve it well enough. */
+function neededForOrder(planner: Planner, order: readonly OrderField[], wanted: number | undefined): Path | undefined {
+  const plan = orderedPlan(planner, order, wanted);
+  if (plan !== undefined && endsSoon(plan, wanted)) return undefined;
+  const paths = order.map(({ path }) => path);
+  if (!readsMuch(planner, planner.cheapest(paths))) return undefined;
+  const plain = planner.conjunction && plainOrder(order, planner.conjunction);
+  const ordering = planner.unfinishedFits().filter((fit) => {
+    const sorted = plain && orderIn(fit.shape, plain);
+    return sorted !== undefined && canMerge({ fit, sorted });
+  });
+  const exact = ordering.find(({ rest, tests }) => rest.length + tests.length === 0);
+  return exact?.shape.path ?? neededForMatches(planner, paths) ?? ordering[0]?.shape.path;
+}
+
+/** Whether a plan reads little besides its matches. For one that tests entries, only a short trial can tell. */
+function endsSoon(plan: OrderedPlan, wanted = Number.POSITIVE_INFINITY): boolean {
+  if (plan.isExact) return true;
+  if (wanted > indexLimits.readWithoutWait.documents) return false;
+  const tried = entriesAtOnce + 2 * wanted;
+  if (plan.entries.length <= tried) return true;
+  return [...inOrder(plan, [0, tried], wanted)].flat().length === wanted;
+}
+
 /** All matching documents, sorted. @throws {PayloadTooLargeError} there are more than `most` */
 export function* sortedMatches(
   reader: DocumentReader,
@@ -168,7 +205,7 @@ export function* sortedMatches(
   order: readonly OrderField[],
   most = Number.POSITIVE_INFINITY,
 ): Steps<readonly StoredDocument[]> {
-  const planner = yield* plannerFor(reader, collection, filter);
+  const planner = yield* orderedPlannerFor(reader, collection, filter, order, Number.POSITIVE_INFINITY);
   const plan = orderedPlan(planner, order, Number.POSITIVE_INFINITY);
   if (plan !== undefined) planner.note(plan.ranges, order);
   const documents: StoredDocument[] = [];

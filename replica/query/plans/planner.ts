@@ -89,6 +89,11 @@ export class Planner {
     return this.#measured.get(fit);
   }
 
+  /** The fits that were asked for so far, and whose indexes are not whole. */
+  unfinishedFits(): readonly IndexFit[] {
+    return [...this.#measured].flatMap(([fit, ranges]) => (ranges === undefined ? fit : []));
+  }
+
   /** Q20. Ranges take `certain` and `complete` for granted until they pass through here. */
   settled(ranges: IndexRanges): IndexRanges {
     const { reader, collection, filter } = this;

@@ -35,7 +35,7 @@ export function settledRanges(
 }
 
 /** The indexes that have the key true for the documents in which `ifSettled` errs. */
-function indexesOfExceptions(filter: Filter): readonly Path[] {
+export function indexesOfExceptions(filter: Filter): readonly Path[] {
   if (filter.kind === 'certain') return [unsettledPath];
   if (filter.kind === 'complete') return [filter.index];
   return 'filters' in filter ? filter.filters.flatMap(indexesOfExceptions) : [];

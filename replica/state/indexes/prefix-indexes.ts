@@ -12,7 +12,7 @@ import type { Steps } from '../../environment/turns.ts';
 import { versionsShape } from '../../events/version-index.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
 import { type ImpliedValues, nothingImplied } from '../../query/implied-values.ts';
-import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
+import { attachmentsShape, documentsIn } from '../../query/indexes/attachment-index.ts';
 import type { QueryNote } from '../../query/indexes/document-reader.ts';
 import {
   type IndexOption,
@@ -23,7 +23,6 @@ import {
   textOfName,
 } from '../../query/indexes/index-shape.ts';
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
-import type { StoredDocument } from '../../query/stored-document.ts';
 import type { IndexStatus } from '../../status.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import { hasIndexes, isSystemCollection, versionsCollection } from '../../values/collections.ts';
@@ -31,7 +30,8 @@ import type { Path } from '../../values/keypath.ts';
 import { FieldHistories, historyShape } from './field-histories.ts';
 import type { IndexDraft } from './index-draft.ts';
 import { IndexStore, type IndexStoreOptions } from './index-store.ts';
-import { effortIn, effortPerTurn, splitAhead } from './long-texts.ts';
+import { splitAhead } from './long-texts.ts';
+import { type DocumentsInOrder, everything, nextDocuments } from './next-documents.ts';
 import { atStart, type StoredIndex } from './stored-index.ts';
 import { storedName, uncheckedMark } from './stored-name.ts';
 import { TouchIndexes, touchShape } from './touch-indexes.ts';
@@ -42,21 +42,11 @@ export interface IndexOptions extends IndexStoreOptions {
   readonly implied?: ImpliedValues | undefined;
 }
 
-export interface DocumentsInOrder {
-  /** The documents of all collections that come after a key, in the order of collections, then of ids. */
-  statesAfter(key: DocumentKey): Iterable<DocumentRecord>;
-}
-
 /** The indexes of a collection, by name as text. */
 type OfCollection = Map<string, StoredIndex>;
 
-/** The collection of the index by attachments: no collection has this name. */
-const everything = '';
 const onlyById = [idShape];
 const nothing = new KeptIndex();
-
-/** Documents that are taken into an index at a time: two milliseconds. */
-const documentsPerTurn = 200;
 
 export class PrefixIndexes {
   readonly store: IndexStore;
@@ -76,8 +66,8 @@ export class PrefixIndexes {
   readonly #waiting = new Set<string>();
   /** Collections of which somebody has asked for an index that could be deferred. */
   readonly #asked = new Set<string>();
-  /** C25. The collection for which a write has waited last. */
-  #urgent: string | undefined;
+  /** Q101. The unfinished indexes that somebody needs, in the order in which they are built. */
+  readonly #urgent = new Set<StoredIndex>();
   /** Q69. Splits the long texts of the documents that `build` takes next. */
   #splitting: Steps<void> | undefined;
 
@@ -121,7 +111,7 @@ export class PrefixIndexes {
     if (index === undefined) return undefined;
     if (index.isDamaged) this.#renew(index);
     if (isDeferrable(index)) this.#asked.add(collection);
-    return index.isDamaged || index.isDeferred || index.progress !== undefined ? undefined : index.entries;
+    return isWhole(index) ? index.entries : undefined;
   }
 
   /** The documents that contain an attachment; undefined if the index is not whole. */
@@ -219,18 +209,46 @@ export class PrefixIndexes {
     return this.#next() === undefined;
   }
 
-  /** C25. Has the collection's indexes built before those of others. @returns whether this one is being built */
+  /** Whether an index of the collection, or of any, is being built or waits for the end of a burst. */
+  isBuilding(collection?: string): boolean {
+    return collection === undefined ? this.#unfinished.size > 0 : this.#unfinished.has(collection);
+  }
+
+  /** Q101. Has an index built before the others, even during a burst. @returns whether it is being built */
   hurry(collection: string, path: Path): boolean {
-    const isBeingBuilt = this.get(collection, path) === undefined && this.#unfinished.has(collection);
-    if (isBeingBuilt) this.#urgent = collection;
-    return isBeingBuilt;
+    if (this.get(collection, path) !== undefined || !this.#unfinished.has(collection)) return false;
+    const index = this.#byCollection.get(collection)?.get(textOfName(path));
+    if (index === undefined) return false;
+    this.#urgent.add(index);
+    this.resume(collection);
+    return true;
+  }
+
+  #nextUrgent(): StoredIndex | undefined {
+    for (const index of this.#urgent) {
+      const isInUse = this.#byCollection.get(index.collection)?.get(index.shape.text) === index;
+      if (isInUse && !isWhole(index) && this.#unfinished.has(index.collection)) return index;
+      this.#urgent.delete(index);
+    }
+    return undefined;
   }
 
   #next(): string | undefined {
-    const urgent = this.#urgent;
-    if (urgent !== undefined && this.#unfinished.has(urgent) && !this.#waiting.has(urgent)) return urgent;
+    const urgent = this.#nextUrgent();
+    if (urgent !== undefined) return urgent.collection;
     for (const collection of this.#unfinished) if (!this.#waiting.has(collection)) return collection;
     return undefined;
+  }
+
+  /** The indexes that the next step works on. The first one that is not whole decides what the step does. */
+  #dueIn(collection: string): readonly StoredIndex[] {
+    const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
+    const urgent = this.#nextUrgent();
+    if (urgent === undefined) return indexes;
+    if (urgent.progress === undefined) return [urgent];
+    // Other indexes share the pass over the documents, but a text index would make it many times as long.
+    const sharesPass = (index: StoredIndex) => this.#urgent.has(index) || index.shape.fields[0]?.kind !== 'words';
+    return [urgent, ...indexes.filter((index) => index !== urgent && sharesPass(index))];
   }
 
   /** The number of documents that some index still lacks. @param counts of documents, by collection */
@@ -253,7 +271,7 @@ export class PrefixIndexes {
   build(documents: DocumentsInOrder): void {
     const collection = this.#next();
     if (collection === undefined || this.#splitting?.next().done === false) return;
-    const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
+    const indexes = this.#dueIn(collection);
     const unfinished = indexes.find((index) => index.progress);
     const progress = unfinished?.progress;
     if (unfinished === undefined || progress === undefined) {
@@ -356,30 +374,8 @@ export class PrefixIndexes {
   }
 }
 
+const isWhole = (index: StoredIndex): boolean => !index.isDamaged && !index.isDeferred && index.progress === undefined;
+
 /** Imports add to the index on `_id` in its order, and few documents have attachments, conflicts or gaps. */
 const isDeferrable = ({ collection, shape }: StoredIndex): boolean =>
   shape !== idShape && collection !== everything && !['conflicts', 'incomplete'].includes(shape.fields[0]?.kind ?? '');
-
-/** Some documents that come after those that an index has, and how far it is with them. */
-function nextDocuments(
-  documents: DocumentsInOrder,
-  collection: string,
-  shape: IndexShape,
-  { upTo: from, documents: taken }: IndexProgress,
-  takenBy: readonly IndexShape[],
-  implied: ImpliedValues,
-): { readonly documents: readonly StoredDocument[]; readonly progress: IndexProgress | undefined } {
-  const some: StoredDocument[] = [];
-  let visited = 0;
-  let effort = 0;
-  for (const record of documents.statesAfter(collection === everything ? keyOfText(from) : { collection, id: from })) {
-    if (collection !== everything && record.collection !== collection) break;
-    const document = implied.document(record.collection, record.id, record.state);
-    if (document) some.push(document);
-    visited += 1;
-    effort += effortIn(takenBy, record.state);
-    if (visited === documentsPerTurn || effort > effortPerTurn)
-      return { documents: some, progress: { upTo: shape.idOf(record), documents: taken + some.length } };
-  }
-  return { documents: some, progress: undefined };
-}

@@ -1,12 +1,13 @@
 /** Writes with unique keys meet a large collection whose indexes are not whole. */
-import { expect, it } from 'vitest';
+
+import { expect, it, vi } from 'vitest';
 import { indexLimits } from '../../../common/limits/indexes.ts';
-import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { uniqueLimits } from '../../../common/limits/unique-values.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, defineCollections, sequence, string } from '../../../definitions/language.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
+import { IndexBuilder } from '../../../replica/sync/index-builder.ts';
 import { timers } from '../../replica/replicas.ts';
 import { openApi } from '../../schema/api.ts';
 import { outcome, upsert } from './site.ts';
@@ -16,26 +17,11 @@ const others = collection('Other', { code: string({ unique: true }) });
 const definitions = checkDefinitions(defineCollections({ things, others }));
 const stored = indexLimits.burst.least + 1;
 
-/** The clock stands still. The burst that defers the indexes goes on until the test lets the replica's intervals pass. */
-function heldTimers() {
-  const held: (() => void)[] = [];
-  const clock = { now: Date.now(), isHeld: true };
-  const given: Timers = {
-    now: () => clock.now,
-    after(milliseconds, call) {
-      if (milliseconds !== snapshotLimits.keepMilliseconds) return timers.after(milliseconds, call);
-      return timers.after(1, () => (clock.isHeld ? held.push(call) : call()));
-    },
-  };
-  function release(): void {
-    clock.isHeld = false;
-    for (const call of held.splice(0)) call();
-  }
-  return { given, clock, release };
-}
-
 it('C25: a write waits for the index of its key, up to a limit, and other writes go on', async () => {
-  const { given, clock, release } = heldTimers();
+  const clock = { now: Date.now() };
+  const given: Timers = { now: () => clock.now, after: (milliseconds, call) => timers.after(milliseconds, call) };
+  // The indexes that the burst defers are not merged until the test allows it.
+  using held = vi.spyOn(IndexBuilder.prototype, 'build').mockResolvedValue();
   await using api = await openApi(definitions, { timers: given });
   expect(await outcome(api, upsert('others', 'code: "a"'))).toBe('ok');
   for (const first of [1, 2]) {
@@ -57,7 +43,7 @@ it('C25: a write waits for the index of its key, up to a limit, and other writes
 
   const created = api.run('mutation { upsertThing(thing: { code: "late" }) { thing { number } } }');
   const taken = outcome(api, upsert('things', '_id: "2", code: "c7"'));
-  release();
+  held.mockRestore();
 
   expect(await created).toEqual({ upsertThing: { thing: { number: stored + 1 } } });
   expect(await taken).toBe('NOT_UNIQUE');
