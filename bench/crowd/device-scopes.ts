@@ -1,4 +1,6 @@
-/** The scopes of the benchmark's devices, and the rows that each should have. */
+/** The requests of the benchmark's devices, and the rows that each should have. */
+import { modeDocument, syncDocument } from '../../common/sync-documents.ts';
+import type { SyncMode } from '../../resolvers/sync/rows.ts';
 import type { Row } from '../app/data.ts';
 import { type Collection, collections, statuses, type Team, userOf } from './teams.ts';
 
@@ -43,6 +45,21 @@ export function scopesOf(kind: DeviceKind, team: Team, hasEach: boolean): readon
     }),
   );
   return [...columns, { collection: 'users', where: among('_id', assigneesOf(team)) }];
+}
+
+interface DeviceVariables {
+  readonly scopes: readonly object[];
+  readonly after: string | undefined;
+  readonly manifest: string | undefined;
+  readonly client: string;
+}
+
+/** The request of a client without unsent writes. @param run undefined for release 0697735b, which has no modes */
+export function syncRequestOf(device: DeviceVariables, run: { mode: SyncMode; name: string } | undefined) {
+  const extensions = { causality: false, roaming: true };
+  const variables = { ...device, sent: [], mutations: [] };
+  if (run === undefined) return { query: syncDocument, variables, extensions };
+  return { query: modeDocument, variables: { ...variables, ...run, answered: [] }, extensions };
 }
 
 export const byId = (rows: readonly Row[]): Rows => Object.fromEntries(rows.map((row) => [row._id, row]));

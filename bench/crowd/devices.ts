@@ -9,12 +9,10 @@ import { BulkReader } from '../../clients/connection/bulk-reader.ts';
 import type { SyncEvent } from '../../clients/sync/state.ts';
 import { bulkType } from '../../common/bulk-format.ts';
 import { patched } from '../../common/json-patch.ts';
-import { modeDocument, syncDocument } from '../../common/sync-documents.ts';
 import type { ScopeChange, SyncMode } from '../../resolvers/sync/rows.ts';
-import { type DeviceKind, type Rows, scopesOf } from './device-scopes.ts';
+import { type DeviceKind, type Rows, scopesOf, syncRequestOf } from './device-scopes.ts';
 import type { Member } from './member.ts';
 
-const extensions = { causality: false };
 const randomKey = (characters: number) => randomBytes(characters / 2).toString('hex');
 
 const texts = new Map<string, string>();
@@ -104,10 +102,8 @@ export class Device {
       ...scope,
       ...anew,
     }));
-    const variables = { scopes, after: this.#token, manifest: this.#manifest, client: this.#client, sent: [] };
-    if (!hasModes) return { query: syncDocument, variables: { ...variables, mutations: [] }, extensions };
-    const ofModes = { mode, mutations: [], answered: [], name: randomKey(32) };
-    return { query: modeDocument, variables: { ...variables, ...ofModes }, extensions };
+    const device = { scopes, after: this.#token, manifest: this.#manifest, client: this.#client };
+    return syncRequestOf(device, hasModes ? { mode, name: randomKey(32) } : undefined);
   }
 
   /** Does nothing at a server without the bulk route, whose socket brings all rows. */
