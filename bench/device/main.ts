@@ -8,6 +8,7 @@
  * The part `screens` measures `autoSync` with `--documents N` issues and `--navigations N`. Its names are `client`, `server`
  * and `zero`. `--data FOLDER` keeps the imported issues of both sides for the next run.
  * The part `first-screens` measures the same app from the navigation, scripts included. `--documents 20000` makes it quick.
+ * The part `first-load` measures only the first load of `lists`, at the first size of `--rows`, in turns with Zero.
  * The part `encryption` compares an encrypted start with a plain one, at each size of `--rows`.
  * The part `sizes` only bundles pages, and takes a few seconds.
  */
@@ -26,6 +27,7 @@ import { type Backend, tidelineBackend, zeroBackend } from './backends.ts';
 import { serveBundle } from './bundle.ts';
 import { measureEncryptedStart } from './encrypted-start.ts';
 import { measureFieldApp } from './field-app.ts';
+import { measureFirstLoad } from './first-load.ts';
 import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
 import { measureFirstScreens } from './screens/first-screens.ts';
@@ -54,7 +56,16 @@ const isChosen = (name: string) => options.only?.split(',').includes(name) ?? tr
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
 const syncParts = { load, lines, returns, tasks };
-const parts = ['sizes', 'lists', 'field', 'first-screens', 'screens', 'encryption', ...Object.keys(syncParts)];
+const parts = [
+  'sizes',
+  'lists',
+  'first-load',
+  'field',
+  'first-screens',
+  'screens',
+  'encryption',
+  ...Object.keys(syncParts),
+];
 if (![undefined, ...parts].includes(options.part)) throw new RangeError(`--part must be one of ${parts.join(', ')}`);
 const defaultParts = options.only === undefined ? parts : ['lists'];
 const chosenParts = options.part === undefined ? defaultParts : [options.part];
@@ -150,6 +161,10 @@ try {
     if (isChosen('client') || isChosen('tanstack')) await withOurServer(join(folder, 'site'), measureOurs);
     if (isChosen('zero')) await measureZero();
     publish('GraphQL on the device', [...tables(), ...notes, '## Method', '', method]);
+  }
+  if (chosenParts.includes('first-load')) {
+    const measureLoads = (backend: Backend) => measureFirstLoad(backend, { rows, size: sizes[0] ?? 0, runs });
+    publish('A first load beside Zero', await withOurServer(join(folder, 'first-load'), measureLoads));
   }
   if (chosenParts.includes('encryption')) {
     const measureStarts = (backend: Backend) => measureEncryptedStart(backend, sizes, runs);
