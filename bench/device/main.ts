@@ -74,6 +74,8 @@ const chosenParts = options.part === undefined ? defaultParts : [options.part];
 const members = 3 * sizes.length * runs;
 const rows = rowsOf(sizes, members);
 const columns: { readonly title: string; readonly bytes: number; readonly runsBySize: Figures[][] }[] = [];
+const ourTitle = '`tideline/client`';
+const zeroTitle = 'Zero 1.9';
 let visits = 0;
 const notes: string[] = [];
 
@@ -104,8 +106,7 @@ async function withOurServer<Result>(folder: string, work: (backend: Backend) =>
 }
 
 async function measureOurs(backend: Backend): Promise<void> {
-  if (isChosen('client'))
-    await addColumn('`tideline/client`', 'test/clients/device/bench/client-page.ts', backend, sizes);
+  if (isChosen('client')) await addColumn(ourTitle, 'test/clients/device/bench/client-page.ts', backend, sizes);
   if (isChosen('tanstack')) await addColumn('TanStack DB', 'test/clients/device/bench/tanstack-page.ts', backend);
 }
 
@@ -113,11 +114,22 @@ async function measureZero(): Promise<void> {
   const programs = findPrograms();
   await using servers = new Servers();
   if ('reason' in programs) notes.push(`Zero has no figures. ${programs.reason}.`, '');
-  else await addColumn('Zero 1.9', 'bench/crowd/zero/app/device/page.ts', await zeroBackend(servers, programs, rows));
+  else await addColumn(zeroTitle, 'bench/crowd/zero/app/device/page.ts', await zeroBackend(servers, programs, rows));
 }
 
-function cellOf(all: readonly Partial<Record<string, number>>[], name: string): string {
-  const value = median(all.flatMap((figures) => figures[name] ?? []));
+type Runs = readonly Partial<Record<string, number>>[];
+
+const medianOf = (all: Runs, name: string): number => median(all.flatMap((figures) => figures[name] ?? []));
+
+function ratioOf(sizePlace: number, name: string): string {
+  const [ours = Number.NaN, zero = Number.NaN] = [ourTitle, zeroTitle].map((wanted) =>
+    medianOf(columns.find(({ title }) => title === wanted)?.runsBySize[sizePlace] ?? [], name),
+  );
+  return formatNumber(Number.isFinite(zero) ? ours / zero : Number.NaN);
+}
+
+function cellOf(all: Runs, name: string): string {
+  const value = medianOf(all, name);
   const seconds = ['arrived', 'confirmed'].includes(name) ? queueSeconds : limitSeconds;
   return value === Infinity ? `over ${formatNumber(1_000 * seconds)}` : formatNumber(value);
 }
@@ -125,10 +137,11 @@ function cellOf(all: readonly Partial<Record<string, number>>[], name: string): 
 function tables(): string[] {
   const titles = columns.map(({ title }) => title);
   const ofSizes = sizes.map((size, at) => [
-    [`${size.toLocaleString('en-US')} rows`, ...titles],
+    [`${size.toLocaleString('en-US')} rows`, ...titles, 'the client ÷ Zero'],
     ...Object.entries(figureNames).map(([name, text]) => [
       text,
       ...columns.map(({ runsBySize }) => cellOf(runsBySize[at] ?? [], name)),
+      ratioOf(at, name),
     ]),
   ]);
   const bundles = ['minified and gzipped (kB)', ...columns.map(({ bytes }) => formatNumber(bytes / 1_000))];

@@ -52,10 +52,13 @@ export async function measureScreens(options: Options): Promise<string[]> {
   const ours = await measureOurs(options);
   const zero = options.isChosen('zero') ? await measureZero(options) : undefined;
   const names = [...((ours.visits ?? zero)?.keys() ?? [])];
-  const cellsOf = (name: string) =>
-    [ours.visits, zero].map((figures) => formatNumber(figures?.get(name) ?? Number.NaN));
+  const cellsOf = (name: string) => {
+    const own = ours.visits?.get(name) ?? Number.NaN;
+    const theirs = zero?.get(name) ?? Number.NaN;
+    return [own, theirs, own / theirs].map(formatNumber);
+  };
   const table = markdownTable([
-    [`${options.issues.toLocaleString('en-US')} issues`, '`tideline/client`', 'Zero 1.9'],
+    [`${options.issues.toLocaleString('en-US')} issues`, '`tideline/client`', 'Zero 1.9', 'ratio'],
     ...names.map((name) => [name, ...cellsOf(name)]),
   ]);
   return [table, ours.costs, '## Method', '', methodOf(options)];
