@@ -3,7 +3,7 @@
  */
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import packageFile from '../../package.json' with { type: 'json' };
 import { type Browser, openBrowser } from '../browser/browser.ts';
@@ -225,6 +225,35 @@ describe('A new app', () => {
     await status(tab).toBe('Online');
     const { data } = await clientOf(url).ask('{ notes(orderBy: [{ text: ASC }]) { nodes { likes } } }');
     expect(data).toEqual({ notes: { nodes: [{ likes: 1 }, { likes: 0 }] } });
+  });
+
+  it('V191: shows a first visit its notes before the engine, and keeps what is typed then', {
+    timeout: 120_000,
+  }, async () => {
+    const { url, pagePort } = await startApp({ DATA_DIR: 'data-first-visit' }, 'preview');
+    const server = clientOf(url);
+    await server.run('mutation { createNote(note: { text: "Buy milk" }) { __typename } }');
+    const tab = await browser.context.newPage();
+    const devTools = await browser.context.newCDPSession(tab);
+    const speed = { downloadThroughput: 500_000, uploadThroughput: 125_000 };
+    await devTools.send('Network.emulateNetworkConditions', { offline: false, latency: 100, ...speed });
+    const engine = new Promise<Route>((resolve) => void tab.route('**/device-chunk-*', resolve));
+
+    await tab.goto(`http://localhost:${pagePort}`);
+
+    await items(tab).toEqual(['Buy milk♥ 0']);
+    const list = await tab.locator('li').elementHandle();
+    await tab.getByRole('button', { name: 'Like Buy milk' }).click();
+    await tab.getByLabel('Details of Buy milk').fill('Oat');
+    await tab.getByLabel('Details of Buy milk').blur();
+    await (await engine).continue();
+    const stored = () => server.run('{ notes { nodes { likes details conflicts { path } } } }');
+    await expect.poll(stored, within).toEqual({ notes: { nodes: [{ likes: 1, details: 'Oat', conflicts: [] }] } });
+    await server.run('mutation { createNote(note: { text: "Make tea" }) { __typename } }');
+    await items(tab).toEqual(['Buy milk♥ 1', 'Make tea♥ 0']);
+    // An empty list or an error in between would have replaced the element.
+    expect(await list?.evaluate((item) => item.isConnected)).toBe(true);
+    expect(await tab.getByRole('alert').count()).toBe(0);
   });
 
   it('keeps its rules with tokens on, and shows each refusal', async () => {
