@@ -21,6 +21,9 @@ interface AppTab extends Tab {
   unmount?: () => void;
   /** The numbers of the writes whose calls have not resolved. */
   readonly unanswered: Set<number>;
+  readonly openedAt: number;
+  /** From this time on, the tab has had the code that stores a query. */
+  hasEngineSince: number;
 }
 
 const mostTabs = 3;
@@ -168,7 +171,7 @@ export class User {
     else {
       this.#front[event === 'kill' ? 'kill' : 'leave']();
       if (event === 'kill' && this.#budget.queries) this.#disturb(leaseMilliseconds);
-      this.#forgetVisitsSince(World.present.now - storingMilliseconds);
+      this.#forgetUnstoredVisits([this.#front]);
     }
     const next = event === 'open' && this.#others.length < mostTabs ? undefined : this.#others.shift();
     this.#front = next ?? this.#openTab();
@@ -177,7 +180,7 @@ export class User {
   breakStorage(breakdown: Breakdown): void {
     // To make room, the client gives up kept queries.
     if (breakdown.fault === 'is full') this.visited.clear();
-    this.#forgetVisitsSince(World.present.now - storingMilliseconds);
+    this.#forgetUnstoredVisits([this.#front, ...this.#others]);
     if (breakdown.onset === 'page load' && breakdown.reach === 'one tab') this.changeTabs('open');
     else if (breakdown.onset === 'page load') this.crash();
     this.outages.begin(breakdown, this.#front);
@@ -186,7 +189,7 @@ export class User {
   /** A restart of a device that is not at rest. */
   crash(): void {
     if (this.#budget.queries) this.#disturb(leaseMilliseconds);
-    this.#forgetVisitsSince(World.present.now - storingMilliseconds);
+    this.#forgetUnstoredVisits([this.#front, ...this.#others]);
     this.restart();
   }
 
@@ -195,7 +198,10 @@ export class User {
     this.#front = this.#openTab();
   }
 
-  #forgetVisitsSince(time: number): void {
+  #forgetUnstoredVisits(endingTabs: readonly AppTab[]): void {
+    const storedUntil = World.present.now - storingMilliseconds;
+    const withoutEngine = endingTabs.filter(({ hasEngineSince }) => hasEngineSince > storedUntil);
+    const time = Math.min(storedUntil, ...withoutEngine.map(({ openedAt }) => openedAt - 1));
     for (const [screen, at] of this.visited) if (at > time) this.visited.delete(screen);
   }
 
@@ -206,7 +212,14 @@ export class User {
   #openTab(): AppTab {
     const tab = this.device.openTracedTab({ autoSync: this.#budget, resolvers });
     this.outages.follow(tab);
-    return { ...tab, unanswered: new Set() };
+    const world = World.present;
+    const hasEngineSince = world.lateChunks ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+    const appTab: AppTab = { ...tab, unanswered: new Set(), openedAt: world.now, hasEngineSince };
+    tab.client.status.subscribe(() => {
+      if (tab.client.status.get().storage === 'ready')
+        appTab.hasEngineSince = Math.min(appTab.hasEngineSince, world.now);
+    });
+    return appTab;
   }
 
   #mount(screen: string, partial: boolean): void {

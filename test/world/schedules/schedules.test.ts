@@ -9,14 +9,23 @@ import type { Schedule } from './steps.ts';
 const timeout = 180_000;
 const seeds = Array.from({ length: scaled(4) }, (_, index) => firstSeed + index);
 
-async function expectToPass(schedule: Schedule): Promise<void> {
+async function expectToPass(schedule: Schedule): Promise<readonly string[]> {
   const { faults, effects } = await runSchedule(schedule);
   const [fault] = faults;
   if (fault) expect.fail(`${report({ schedule, fault })}\nWithout --steps, this command finds the shortest story.`);
   expect(effects).not.toEqual([]);
+  return effects;
 }
 
-it.each(seeds)('V4: schedule %i does what the model says', { timeout }, (seed) => expectToPass(drawSchedule(seed)));
+it.each(seeds)('V4: schedule %i does what the model says', { timeout }, async (seed) => {
+  await expectToPass(drawSchedule(seed));
+});
+
+it('V191: a schedule does the same with chunks that are slow or fail', { timeout }, async () => {
+  const effects = await expectToPass({ ...drawSchedule(1), hasLateChunks: true });
+
+  expect(effects).toContain('early answer');
+});
 
 it('gives the same trace twice', { timeout }, async () => {
   const schedule = drawSchedule(firstSeed);
