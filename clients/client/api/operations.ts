@@ -21,7 +21,7 @@ export interface Operation {
   readonly kind: ClientRequest['kind'];
   /** Is set for a query that was called before the parser had loaded. */
   readonly early?: EarlyQuery | undefined;
-  /** @throws {RequestError} @throws {GraphQLError} */
+  /** Each call gives the same object, in which files get their ids. @throws {RequestError} @throws {GraphQLError} */
   request(parser: Parser): ClientRequest;
 }
 
@@ -55,11 +55,12 @@ function unparsed(document: unknown, values: unknown, given: LibraryOptions = {}
   const variables = jsonFieldsOf(Object(values), ['variables'], keepFile);
   const extensions = { trusted: trustedIdOf(document, options), identify: true } as const;
   const body = { query, operationName, variables, extensions };
+  let request: ClientRequest | undefined;
   return {
     kind,
     early: found === 'query' ? { body, headers: options.headers, objectKeys: outline.objectKeys } : undefined,
     request(parser) {
-      const request = parser.requestOf(document, variables, options, files);
+      request ??= parser.requestOf(document, variables, options, files);
       invariant(request.kind === kind, 'the outline of a valid document has the kind of its operation');
       return request;
     },

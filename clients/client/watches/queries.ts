@@ -62,11 +62,11 @@ export class Queries implements Sources {
   /** Does for an answer that the app got before the session had opened what `run` does for any other. */
   noteRead(request: ClientRequest, result: Result): void {
     const answer = new ServerAnswer(result, request);
-    this.#use(request);
+    const release = this.device?.session.autoSync?.use(request);
     this.device?.kept?.take(request, answer);
     this.device?.session.seen.noteShown(answer);
     this.device?.warnings.serverAsked(request, result);
-    this.#release(request);
+    release?.();
   }
 
   /** @param first an answer of the server that the app has had before the engine was there */

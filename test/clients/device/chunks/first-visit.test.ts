@@ -2,6 +2,7 @@
 import { parse } from 'graphql';
 import { expect, it } from 'vitest';
 import type { Client, ClientOptions, Result } from '../../../../clients/client/api/types.ts';
+import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { collection, defineCollections, json, signedIn, string } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { bundleLazyClient } from '../../../world/platform/downloads.ts';
@@ -185,6 +186,36 @@ it('V191: drops an early answer once another tab has an unsent write', async () 
   await serve();
 
   expect(screensOf(results)).toEqual([['device', titled('mine')]]);
+});
+
+it('V191: an encrypted store gives no early answer while it is locked, or has unsent writes', async () => {
+  await using world = await World.open();
+  const { device, asked, open, serve } = await openApp(world);
+  const withKey = (byte: number) => ({ storage: encryptedStorage(device.storage, new Uint8Array(32).fill(byte)) });
+  const first = device.openTab({ autoSync: true, ...withKey(1) });
+  await first.client.preload(titles);
+  device.goOffline();
+  await first.client.execute(rename, { title: 'mine' });
+  await first.close();
+  device.goOnline();
+
+  const locked = resultsOf(open('late', withKey(2)).client);
+  const unlocked = resultsOf(open('late', withKey(1)).client);
+  await world.pass(5_000);
+  expect([screensOf(locked), unlocked, asked]).toEqual([[['device', 'STORAGE_FAILED']], [], []]);
+
+  await serve();
+  expect(screensOf(unlocked)).toEqual([['device', titled('mine')]]);
+});
+
+it('V191: an app without accessToken gets an early answer too', async () => {
+  await using world = await World.open();
+  const { open } = await openApp(world);
+  const { client } = open('late', { accessToken: undefined });
+
+  const { data } = await world.within(1_000, client.execute('{ viewer { subject } }'));
+
+  expect(data).toEqual({ viewer: { subject: null } });
 });
 
 it('V191: offline, the first result comes from the device, with no error before it', async () => {
