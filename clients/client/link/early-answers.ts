@@ -103,7 +103,7 @@ export class EarlyAnswers {
     return { operation, served, result: { ...served, data: Object(withoutIdentities(served.data, query.objectKeys)) } };
   }
 
-  /** Tells the device what the app has read so far, and of each answer that is still on its way. */
+  /** Tells the device what the app has read so far, and of each answer that is still on its way (V193). */
   handOver(device: (read: Read) => void): void {
     this.#device = device;
     for (const read of this.#reads.values()) device(read);

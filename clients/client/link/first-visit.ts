@@ -1,6 +1,6 @@
 /**
- * At the first start in a browser, the first queries leave before the storage is open, and get the network to themselves
- * for a moment. A download fills the queue of a slow line, and each round trip would wait behind it (V192).
+ * At the first start in a browser, the first queries leave before the storage is open, and briefly have the network to
+ * themselves. A download fills the queue of a slow line, and each round trip would wait behind it (V192).
  */
 import { ignore } from '../../../common/ignore.ts';
 import { localItems, setLocalItem } from '../../storage/local-items.ts';
