@@ -1,6 +1,8 @@
 /** What members' requests cost right after an import, while the server still merges the indexes that it deferred. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Baseline } from '../checkout.ts';
 import type { Compiled } from '../children.ts';
 import { markdownTable } from '../table.ts';
@@ -11,6 +13,7 @@ import { lists, type Work, writes } from './works.ts';
 
 /** In each, a member creates an issue, and asks two queries. */
 const rounds = 200;
+const requestsPerSecond = 100;
 const warmUpRounds = 600;
 const batchSizes: Readonly<Record<string, number>> = { issues: 300, comments: 600 };
 const upsertMany = `mutation ($collection: String!, $documents: [JSON!]!) {
@@ -53,27 +56,36 @@ class Members {
   /** The issues that the queries name do not exist yet, so these ask for the new ones. */
   async warmUp(): Promise<void> {
     for (const { id } of signedIn) await this.#server.signIn(id);
-    for (; this.#round < warmUpRounds; this.#round += 1)
+    for (; this.#round < warmUpRounds; this.#round += 1) {
+      const round = this.#round;
       for (const work of this.#works)
-        await this.#ask(work, work.key === 'issue' ? { id: newIssue(this.#round)._id } : undefined);
+        await this.#ask(work, round, work.key === 'issue' ? { id: newIssue(round)._id } : work.variablesOf(round));
+    }
   }
 
+  /** Members do not wait for each other, so each request is sent at its time, however many are unanswered. */
   async measure(): Promise<Requests> {
-    const times: Record<'writes' | 'queries', number[]> = { writes: [], queries: [] };
+    const times: Record<'writes' | 'queries', Promise<number>[]> = { writes: [], queries: [] };
     const before = await this.#server.seconds();
+    let due = performance.now();
     for (const end = this.#round + rounds; this.#round < end; this.#round += 1)
       for (const work of this.#works) {
-        const begun = performance.now();
-        await this.#ask(work);
-        (work.key === 'insert' ? times.writes : times.queries).push(performance.now() - begun);
+        await sleep(Math.max(0, due - performance.now()));
+        due += 1_000 / requestsPerSecond;
+        const answered = this.#ask(work, this.#round, work.variablesOf(this.#round));
+        (work.key === 'insert' ? times.writes : times.queries).push(answered);
       }
+    const [writes, queries] = await Promise.all([Promise.all(times.writes), Promise.all(times.queries)]);
     const seconds = (await this.#server.seconds()) - before;
-    return { ...times, processor: (1_000 * seconds) / (rounds * this.#works.length) };
+    return { writes, queries, processor: (1_000 * seconds) / (writes.length + queries.length) };
   }
 
-  async #ask(work: Work, variables = work.variablesOf(this.#round)): Promise<void> {
-    const ask = await this.#server.signIn(turnOf(this.#round).member.id);
+  /** @returns the milliseconds until the answer */
+  async #ask(work: Work, round: number, variables: object): Promise<number> {
+    const ask = await this.#server.signIn(turnOf(round).member.id);
+    const begun = performance.now();
     await ask(work.tideline, variables);
+    return performance.now() - begun;
   }
 }
 
@@ -131,8 +143,8 @@ function report(sides: readonly Side[], issues: number): readonly string[] {
   return [
     `The admin imports ${count(issues)} issues and ${count(2 * issues)} comments by \`upsertMany\`, in batches of 300 and
     600, into an embedded server. Members begin as soon as the last batch is answered, while the server still merges the
-    indexes that it has deferred. They make ${rounds} rounds, one request at a time: a new issue, an issue with its
-    comments, and a column of a board. Then they repeat this with whole indexes, and once more when the server is idle and
+    indexes that it has deferred. They make ${rounds} rounds at ${requestsPerSecond} requests a second: a new issue,
+    an issue with its comments, and a column of a board. Then they repeat this with whole indexes, and once more when the server is idle and
     its caches are warm. The processor time has all that the server did meanwhile, so "at once" includes the rest of the
     import's work. Times are in milliseconds, and each ratio is to "later". The aim is 3.`,
     '',

@@ -8,7 +8,7 @@ import { temporaryFolder, timers } from '../../replica/replicas.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
-import { fill, HeldBuilds, insert, settingsIn, size, watchReads } from './tracker.ts';
+import { type Addition, fill, HeldBuilds, insert, settingsIn, size, watchReads } from './tracker.ts';
 
 // After its start, a server reads all documents in the background to report those that do not fit the definitions.
 vi.mock('../../../server/stored-values.ts', () => ({ reportMisfits: async () => {} }));
@@ -21,13 +21,18 @@ const timeout = 120_000;
 
 const isIndexed = ({ tideline }: EmbeddedServer) => tideline.replica.status.unindexedCount === 0;
 
-/** The tracker's server after a deploy that adds an index on `points`. Its build stands still. */
-async function deployed(folder: string, turns: HeldBuilds, given: Timers = timers): Promise<EmbeddedServer> {
+/** The tracker's server after a deploy. The build of its new index stands still. */
+async function deployed(
+  folder: string,
+  added: Addition,
+  turns: HeldBuilds,
+  given: Timers = timers,
+): Promise<EmbeddedServer> {
   {
     await using before = await openServer(await settingsIn(folder));
     await fill(before);
   }
-  return await openServer(await settingsIn(folder, "['points']"), { turns, timers: given });
+  return await openServer(await settingsIn(folder, added), { turns, timers: given });
 }
 
 it(
@@ -35,7 +40,7 @@ it(
   async () => {
     await using folder = await temporaryFolder();
     const turns = new HeldBuilds();
-    await using server = await deployed(folder.path, turns);
+    await using server = await deployed(folder.path, 'index', turns);
     using _ = turns;
     using reads = watchReads();
 
@@ -62,6 +67,27 @@ it(
 );
 
 it(
+  'Q102: a count waits for the index of incomplete documents, and a page does not',
+  async () => {
+    await using folder = await temporaryFolder();
+    const turns = new HeldBuilds();
+    await using server = await deployed(folder.path, 'required', turns);
+    using _ = turns;
+    using reads = watchReads();
+
+    const page = await server.ask('{ issues(first: 1) { nodes { _id } } }', {}, admin);
+    expect([page.data, reads.waits]).toEqual([{ issues: { nodes: [{ _id: 'i0' }] } }, 0]);
+    const count = server.ask('{ issues(first: 0) { totalCount } }', {}, admin);
+    await eventually('the count waits', () => reads.waits === 1);
+    turns.release();
+
+    expect((await count).data).toEqual({ issues: { totalCount: size } });
+    expect(reads.records).toBeLessThan(few);
+  },
+  timeout,
+);
+
+it(
   'Q101: a wait ends at its limit, and later requests scan at once',
   async () => {
     await using folder = await temporaryFolder();
@@ -71,7 +97,7 @@ it(
       if (milliseconds === indexLimits.waitMilliseconds) limits.push(call);
       return timers.after(milliseconds, call);
     };
-    await using server = await deployed(folder.path, turns, { now: () => timers.now(), after });
+    await using server = await deployed(folder.path, 'index', turns, { now: () => timers.now(), after });
     using _ = turns;
     using reads = watchReads();
     const withPoints = 'mutation { noteCount(where: { points: { eq: 7 } }) { name } }';

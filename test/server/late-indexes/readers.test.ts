@@ -5,6 +5,7 @@ import { Bursts } from '../../../replica/sync/bursts.ts';
 import { admin, user, watch } from '../../access/closed-site.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import { eventually } from '../../servers/wait.ts';
 import { fill, large, settingsIn, size, watchReads } from './tracker.ts';
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -122,6 +123,22 @@ describe('Q100: a subscription waits for its indexes', () => {
     expect(event).toBeTypeOf('object');
     expect(event).toEqual(await firstEvent(who, query));
   });
+});
+
+it('Q100: the upkeep of an open subscription cannot wait, but it ends the deferral', async () => {
+  await using events = watch(server, admin, `subscription { issues(orderBy: { rank: DESC }, first: 1) { ${ids} } }`);
+  await events.next();
+  using reads = await deferred(['issues']);
+  const highest = Array.from({ length: 100 }, (_, place) => `"i${size - 1 - place}"`);
+
+  await ask(
+    'admin',
+    `mutation { updateIssues(where: { _id: { in: [${highest}] } }, set: { rank: 0 }) { __typename } }`,
+  );
+
+  expect(await events.next()).toEqual({ issues: { nodes: [{ _id: `i${size - 101}` }] } });
+  expect(reads.awaited).toEqual(['issues']);
+  await eventually('the indexes are whole', () => !reads.indexes.isBuilding());
 });
 
 describe('Q103: a write waits for the indexes of its checks', () => {

@@ -19,8 +19,10 @@ export const size = 1.5 * indexLimits.readWithoutWait.documents;
 export const large = ['comments', 'issues', 'memberships'];
 const teams = size / 5;
 
-/** @param more further indexes of the issues */
-const definitions = (more: string) => `
+/** What a deploy adds to the issues: an index on `points`, or `required` on the title, which has an index of its own. */
+export type Addition = 'nothing' | 'index' | 'required';
+
+const definitions = (added: Addition) => `
 import { claim, collection, defineCollections, int, reference, signedIn, string } from 'tideline';
 const member = { memberships: { some: { user: { eq: claim('sub') } } } };
 const inMyTeam = signedIn({ team: { is: member } });
@@ -31,8 +33,8 @@ export default defineCollections({
   memberships: collection('Membership', { team: reference('teams', { reverse: 'memberships' }), user: string({ index: true }) }),
   issues: collection(
     'Issue',
-    { team: reference('teams'), title: string(), rank: int(), points: int(), code: string({ index: true }) },
-    { indexes: [['team', 'rank'], ['rank'], ${more}], search: ['title'], access: everyAction(inMyTeam) },
+    { team: reference('teams'), title: string({ required: ${added === 'required'} }), rank: int(), points: int(), code: string({ index: true }) },
+    { indexes: [['team', 'rank'], ['rank'], ${added === 'index' ? "['points']" : ''}], search: ['title'], access: everyAction(inMyTeam) },
   ),
   comments: collection(
     'Comment',
@@ -60,9 +62,9 @@ export default defineCollections({
 });`;
 
 /** Writes the definitions into the folder, which also takes the data. */
-export async function settingsIn(folder: string, moreIndexes = ''): Promise<Environment> {
-  const COLLECTIONS = join(folder, `collections-${moreIndexes.length}.js`);
-  await writeFile(COLLECTIONS, definitions(moreIndexes));
+export async function settingsIn(folder: string, added: Addition = 'nothing'): Promise<Environment> {
+  const COLLECTIONS = join(folder, `collections-${added}.js`);
+  await writeFile(COLLECTIONS, definitions(added));
   return { COLLECTIONS, DATA_DIR: join(folder, 'data'), JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 }
 

@@ -355,6 +355,20 @@ it('C25: builds the indexes that a write waits for before those of other collect
   expect(collections.map((collection) => indexes.get(collection, ['a'])?.length)).toEqual([undefined, 1]);
 });
 
+it('Q101: merges the index that a reader waits for first, although the burst goes on', () => {
+  const asked = [['a'], ['b']].map((path) => ({ collection: 'cars', path }));
+  const documents = new PrefixDocuments(memoryTables.begin(), { recentDocumentBytes: 2 ** 20, indexes: asked });
+  const { indexes } = documents;
+  documents.put('cars', 'one', stateOf([1, 1]));
+  indexes.defer('cars');
+  documents.put('cars', 'two', stateOf([2, 2]));
+  expect(indexes.isBuilt).toBe(true);
+
+  while (indexes.hurry('cars', ['b'])) indexes.build(documents);
+
+  expect(asked.map(({ path }) => indexes.get('cars', path)?.length)).toEqual([undefined, 2]);
+});
+
 it('P85: reads no page twice in a walk through an index, however small the heap is', async () => {
   const table = memoryTables.begin();
   const options = { recentDocumentBytes: recentDocumentBytesIn(0), indexes: [{ collection: 'cars', path: ['a'] }] };
