@@ -19,7 +19,7 @@ export const size = 1.5 * indexLimits.readWithoutWait.documents;
 export const large = ['comments', 'issues', 'memberships'];
 const teams = size / 5;
 
-/** What a deploy adds to the issues: an index on `points`, or `required` on the title, which has an index of its own. */
+/** What a deploy adds to the issues: an index on `points`, or a non-null title, which needs one of incomplete issues. */
 export type Addition = 'nothing' | 'index' | 'required';
 
 const definitions = (added: Addition) => `
@@ -42,6 +42,7 @@ export default defineCollections({
     { access: everyAction(onMyIssue) },
   ),
 }, {
+  api: { nonNull: ${added === 'required'} },
   extend(builder, { reader, transaction }) {
     builder.queryField('withCode', (t) => t.int({
       args: { code: t.arg.string({ required: true }) },
