@@ -15,7 +15,7 @@ import { type EarlyQuery, type Operation, operationOf } from './api/operations.t
 import type { ClientRequest } from './api/requests.ts';
 import { failure } from './api/results.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, Result, WatchOptions } from './api/types.ts';
-import type { OptionalChunks } from './chunks/optional-chunks.ts';
+import type { AllChunks } from './chunks/optional-chunks.ts';
 import { ClientFiles } from './files/client-files.ts';
 import type { FirstVisit } from './link/first-visit.ts';
 import { conflictsIn } from './rows/conflicts.ts';
@@ -43,7 +43,7 @@ type Options = Omit<ClientOptions, 'sync' | 'url' | keyof ResolverOptions> &
   ResolverOptions & {
     readonly sync?: readonly unknown[] | undefined;
     readonly passCode: PassCode;
-    readonly optional: OptionalChunks;
+    readonly optional: AllChunks;
     readonly deviceChunk: Loader<typeof deviceChunk>;
     readonly firstVisit: FirstVisit | undefined;
     /** @see ClientParts */

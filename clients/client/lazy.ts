@@ -16,10 +16,10 @@ const inTurn = <Code>(download: () => Promise<Code>) =>
 
 // Not in `createClient`: by then the network may be gone, or a deploy may have removed the chunks.
 const device = new ChunkLoader(
-  inTurn(() => import('./session/device-chunk.ts')),
+  inTurn(() => import('./chunks/device-chunk.ts')),
   'the stored data and mutations',
 ).begin();
-const chunk = new ChunkLoader(inTurn(() => import('./session/second-chunk.ts'))).begin();
+const chunk = new ChunkLoader(inTurn(() => import('./chunks/second-chunk.ts'))).begin();
 
 /** @throws {RequestError} an option is wrong */
 export function createClient<Collections = AnyCollections>(options: ClientOptions<Collections>): Client<Collections> {

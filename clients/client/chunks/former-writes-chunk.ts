@@ -1,3 +1,3 @@
 /** Loads if the browser has a database of a released TanStack DB adapter, which may hold unsent writes. */
 export { adoptReleased } from '../../tanstack-db/released-writes.ts';
-export { openParts } from '../session/second-chunk.ts';
+export * from './shared.ts';

@@ -1,3 +1,3 @@
 /** Loads once a restore of the site has taken rows from the device. */
 export { LostList } from '../lost/lost-list.ts';
-export { openParts } from '../session/second-chunk.ts';
+export * from './shared.ts';

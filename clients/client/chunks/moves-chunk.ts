@@ -1,4 +1,4 @@
 /** Loads if `url` is a function or a list, so that the device can move to another site. */
 export { KeptRows } from '../moves/kept-rows.ts';
 export { RecentOperations } from '../moves/recent-operations.ts';
-export { openParts } from '../session/second-chunk.ts';
+export * from './shared.ts';

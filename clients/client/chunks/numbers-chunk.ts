@@ -1,3 +1,3 @@
 /** Loads if the user may reserve numbers of a sequence. */
 export { HeldNumbers } from '../mutations/held-numbers.ts';
-export { openParts } from '../session/second-chunk.ts';
+export * from './shared.ts';

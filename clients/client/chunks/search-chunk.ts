@@ -1,3 +1,3 @@
 /** Loads if a collection has a text index. Its code registers itself as it loads. */
 export { wordCode } from '../../../replica/query/text/word-counts.ts';
-export { openParts } from '../session/second-chunk.ts';
+export * from './shared.ts';

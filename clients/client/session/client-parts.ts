@@ -3,9 +3,9 @@ import type { Connection } from '../../connection/connection.ts';
 import type { User } from '../../connection/users.ts';
 import type { FileSettings } from '../../files/user-files.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
-import type { OptionalChunks } from '../chunks/optional-chunks.ts';
 import type { StorageMonitor } from '../storage/storage-monitor.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
+import type { OptionalChunks } from './optional-code.ts';
 import type { CheckedOptions } from './options.ts';
 
 /** What the users of one client share. */

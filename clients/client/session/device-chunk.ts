@@ -15,9 +15,6 @@ import { formerWritesAdopter } from './former-writes.ts';
 import type { Session } from './session.ts';
 import { type DeviceParts, UserDevice } from './user-device.ts';
 
-// This export makes bundlers keep the first chunk in one file. chunks/optional-chunks.ts gives the reason.
-export { clientOf } from '../create-client.ts';
-
 /** What one client has of this chunk, for all its users. */
 export class DeviceLayer {
   readonly requestOf = requestOf;

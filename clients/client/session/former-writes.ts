@@ -6,7 +6,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { Outbox } from '../../outbox/outbox.ts';
 import { Database, databaseNames } from '../../storage/database.ts';
 import { layout } from '../../tanstack-db/stored-copy.ts';
-import type { OptionalChunks } from '../chunks/optional-chunks.ts';
+import type { OptionalChunks } from './optional-code.ts';
 
 /**
  * The writes do not name their site. So a client takes only those to the collections of its `sync`, or with `autoSync`

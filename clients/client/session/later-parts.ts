@@ -9,8 +9,8 @@ import type { SessionFiles } from '../files/session-files.ts';
 import type { HeldNumbers } from '../mutations/held-numbers.ts';
 import { fileIdsOf } from '../queue/operation-queue.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
-import { OptionalParts } from './optional-parts.ts';
-import type { Parts, PartsOptions } from './second-chunk.ts';
+import { type LaterOptions, OptionalParts } from './optional-parts.ts';
+import type { Parts } from './second-chunk.ts';
 import type { Session } from './session.ts';
 import { type PartSource, SessionPart } from './session-part.ts';
 
@@ -22,7 +22,7 @@ export class LaterParts {
   readonly #withFiles = new Set<string>();
 
   /** Call it before the session opens, so that no operation leaves without its files (V23). */
-  constructor(session: Session, chunk: ChunkLoader, options: PartsOptions) {
+  constructor(session: Session, chunk: ChunkLoader, options: LaterOptions) {
     const { queue } = session;
     this.#session = session;
     this.#optional = new OptionalParts(session, chunk, options);
@@ -101,7 +101,7 @@ export class LaterParts {
 function secondSource(
   session: Session,
   chunk: ChunkLoader,
-  options: PartsOptions,
+  options: LaterOptions,
   optionalParts: OptionalParts,
 ): PartSource<Parts> {
   const { shown, sync } = session;

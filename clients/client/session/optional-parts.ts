@@ -1,6 +1,6 @@
 /**
  * Decides which optional chunks a session needs, and opens their parts. A feature's code loads as soon as the site's
- * manifest or the storage shows the feature, and not at its first use, which may come when the device is offline (V200).
+ * manifest or the storage shows the feature, and not at its first use, which may come offline (V200).
  */
 import { ignore } from '../../../common/ignore.ts';
 import { memoized } from '../../../common/memoized.ts';
@@ -18,7 +18,8 @@ import type { HeldNumbers } from '../mutations/held-numbers.ts';
 import { lostChannelOf } from '../rows/lost-pages.ts';
 import { partOf } from '../storage/user-storage.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
-import type { PartsOptions } from './second-chunk.ts';
+import type { OptionalChunks } from './optional-code.ts';
+import type { FeatureParts, PartsOptions } from './second-chunk.ts';
 import type { Session } from './session.ts';
 import { SessionPart } from './session-part.ts';
 
@@ -43,7 +44,11 @@ const hasFiles = memoized(({ types, collections }: Manifest): boolean => {
   return fields.some(holdsFiles) || Object.values(types).some(isOfFiles);
 });
 
-export class OptionalParts {
+export interface LaterOptions extends PartsOptions {
+  readonly optional: OptionalChunks;
+}
+
+export class OptionalParts implements FeatureParts {
   readonly files: SessionPart<SessionFiles>;
   readonly lost: SessionPart<LostList>;
   readonly numbers: SessionPart<HeldNumbers>;
@@ -51,12 +56,12 @@ export class OptionalParts {
   readonly #lateSearch: SessionPart<'renewed'>;
   readonly #session: Session;
   readonly #second: ChunkLoader;
-  readonly #options: PartsOptions;
+  readonly #options: LaterOptions;
   readonly #all: SessionPart<unknown>[] = [];
   /** Resolves once it is known whether the storage has files. */
   #checked: Promise<unknown> | undefined;
 
-  constructor(session: Session, second: ChunkLoader, options: PartsOptions) {
+  constructor(session: Session, second: ChunkLoader, options: LaterOptions) {
     const { optional, storage, device, fileSettings } = options;
     this.#session = session;
     this.#second = second;
@@ -109,7 +114,6 @@ export class OptionalParts {
     await Promise.all(this.#all.map((part) => part.openedIfLoaded()));
   }
 
-  /** Resolves once all parts that the session needs are open. @throws {RequestError} */
   async opened(): Promise<void> {
     await this.#checked;
     await Promise.all(this.#all.filter(({ isWanted }) => isWanted).map((part) => part.get()));

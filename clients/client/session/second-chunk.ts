@@ -16,10 +16,14 @@ import type { ClientRequest } from '../api/requests.ts';
 import { Derivation } from '../auto-sync/derivation.ts';
 import { isBound } from '../auto-sync/eviction.ts';
 import { awaitDeclared, evictedRow } from '../auto-sync/offline-calls.ts';
-import type { OptionalChunks, OptionalCode } from '../chunks/optional-chunks.ts';
+import type { SessionFiles } from '../files/session-files.ts';
+import type { LostList } from '../lost/lost-list.ts';
 import { applyKeepingSuspects } from '../lost/suspects.ts';
+import type { KeptRows } from '../moves/kept-rows.ts';
 import { Moves } from '../moves/moves.ts';
 import { PostponedOperations } from '../moves/postponed-operations.ts';
+import type { RecentOperations } from '../moves/recent-operations.ts';
+import type { HeldNumbers } from '../mutations/held-numbers.ts';
 import { Inclusions } from '../queue/inclusions.ts';
 import { catchUpAsLeader } from '../rows/leader-catch-up.ts';
 import type { OpenReader } from '../rows/open-reader.ts';
@@ -30,17 +34,14 @@ import { HandBack } from '../users/hand-back.ts';
 import type { KeptValues } from '../values/kept-values.ts';
 import { ValueUpkeep } from '../values/value-upkeep.ts';
 import { leaderSyncOf } from './leader-sync.ts';
-import type { OptionalParts } from './optional-parts.ts';
 import type { Session } from './session.ts';
+import type { SessionPart } from './session-part.ts';
 import type { SitePort } from './site-port.ts';
 
 export { Sockets } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
-// This export makes bundlers keep the device's chunk in one file. chunks/optional-chunks.ts gives the reason.
-export { DeviceLayer } from './device-chunk.ts';
 
 export interface PartsOptions {
-  readonly optional: OptionalChunks;
   readonly storage: DeviceStorage;
   readonly absence: Absence;
   /** @see deviceNameOf */
@@ -54,11 +55,25 @@ export interface PartsOptions {
   readonly site?: SitePort | undefined;
 }
 
+export interface MovesCode {
+  readonly KeptRows: typeof KeptRows;
+  readonly RecentOperations: typeof RecentOperations;
+}
+
+/** The parts of a session that have optional chunks. */
+export interface FeatureParts {
+  readonly files: SessionPart<SessionFiles>;
+  readonly lost: SessionPart<LostList>;
+  readonly numbers: SessionPart<HeldNumbers>;
+  /** Resolves once all parts that the session needs are open. @throws {RequestError} */
+  opened(): Promise<void>;
+}
+
 /** What `LaterParts` adds to the options. */
 export interface OpenOptions extends PartsOptions {
-  readonly optionalParts: OptionalParts;
+  readonly optionalParts: FeatureParts;
   /** Undefined if the address cannot change. */
-  readonly movesCode: OptionalCode['moves'] | undefined;
+  readonly movesCode: MovesCode | undefined;
 }
 
 export interface Parts {
@@ -135,7 +150,7 @@ async function syncOnce(session: Session, parts: SyncedParts, queued: () => Prom
 }
 
 /** Waits for the optional parts that the session needs. @returns false if it ends first @throws {RequestError} */
-function isOpen({ signal }: Session, optionalParts: OptionalParts): Promise<boolean> {
+function isOpen({ signal }: Session, optionalParts: FeatureParts): Promise<boolean> {
   return unlessAborted(optionalParts.opened(), signal).then(
     () => true,
     (error: unknown) => !signal.aborted && raise(error),

@@ -131,7 +131,10 @@ export class HandBack {
     await this.#list(failed);
   }
 
-  /** Moves mutations, with their files, into the user's part of the storage. @throws {StorageError} @throws {RequestError} */
+  /**
+   * Moves mutations, with their files, into the user's part of the storage.
+   * @throws {StorageError} @throws {RequestError}
+   */
   async #list(failed: readonly FailedMutation[]): Promise<void> {
     if (failed.length === 0) return;
     const { queue } = this.#session;

@@ -18,7 +18,7 @@ const failure = { code: 'NOT_SYNCED', message: expect.stringContaining('could no
 let gated: ClientBundle;
 
 beforeAll(async () => {
-  const call = "import('./session/second-chunk.ts')";
+  const call = "import('./chunks/second-chunk.ts')";
   gated = await bundle('./clients/client/lazy.ts', ['client/lazy.ts', call, `fetchChunk().then(() => ${call})`]);
 });
 
