@@ -1,5 +1,5 @@
 /** What sessions take from the optional chunks. chunks/optional-chunks.ts loads them. */
-import type { wordCode } from '../../../replica/query/text/word-counts.ts';
+import type { WordFinder } from '../../../replica/query/text/word-finder.ts';
 import type { adoptReleased } from '../../tanstack-db/released-writes.ts';
 import type { uploadFromMemory } from '../files/memory-uploads.ts';
 import type { SessionFiles } from '../files/session-files.ts';
@@ -16,7 +16,7 @@ export interface OptionalCode {
   readonly lost: { readonly LostList: typeof LostList };
   readonly moves: MovesCode;
   readonly numbers: { readonly HeldNumbers: typeof HeldNumbers };
-  readonly search: { readonly wordCode: typeof wordCode };
+  readonly search: { readonly wordCode: WordFinder };
 }
 
 export type OptionalChunks<Code = OptionalCode> = { readonly [Name in keyof Code]: ChunkLoader<Code[Name]> };

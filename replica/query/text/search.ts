@@ -13,8 +13,7 @@ import { memoized } from '../../../common/memoized.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import type { FieldWords } from './word-counts.ts';
-import { wordFinder } from './word-finder.ts';
+import { type FieldWords, wordFinder } from './word-finder.ts';
 import type { SearchWords, Wanted } from './words.ts';
 
 /** A search has at least one word. */

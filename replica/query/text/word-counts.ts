@@ -12,22 +12,8 @@ import { isAscii } from '../../values/case.ts';
 import type { Path } from '../../values/keypath.ts';
 import { isValueObject, type Value } from '../../values/value.ts';
 import { readAt } from '../members.ts';
-import { registerWordFinder } from './word-finder.ts';
+import { type FieldWords, registerWordFinder, type WordCounts, type WordFinder } from './word-finder.ts';
 import { canDivide, readingsOf, searchWordsOf, termsOf } from './words.ts';
-
-/** The words of a field, and their variants. */
-export interface FieldWords {
-  /** With repetitions, unless they are counted. */
-  readonly words: string[];
-  readonly counts?: ReadonlyMap<string, number>;
-}
-
-interface WordCounts {
-  /** How often each word or variant occurs. */
-  readonly occurrences: ReadonlyMap<string, number>;
-  /** The number of distinct words, without variants. */
-  readonly distinct: number;
-}
 
 /** A string, or the strings in a list or a map. */
 export function textsIn(value: Value | undefined): readonly string[] {
@@ -116,6 +102,6 @@ function keep(digest: string, counts: WordCounts): void {
   }
 }
 
-export const wordCode = { canDivide, countWords, readingsOf, searchWordsOf, textsIn, wordsAt };
+export const wordCode: WordFinder = { canDivide, countWords, readingsOf, searchWordsOf, textsIn, wordsAt };
 
 registerWordFinder(wordCode);

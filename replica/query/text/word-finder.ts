@@ -4,9 +4,32 @@
  * the chunk for searches (V201).
  */
 import { invariant } from '../../../common/invariant.ts';
-import type { wordCode } from './word-counts.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Steps } from '../../environment/turns.ts';
+import type { Path } from '../../values/keypath.ts';
+import type { Value } from '../../values/value.ts';
+import type * as words from './words.ts';
 
-export type WordFinder = typeof wordCode;
+/** The words of a field, and their variants. */
+export interface FieldWords {
+  /** With repetitions, unless they are counted. */
+  readonly words: string[];
+  readonly counts?: ReadonlyMap<string, number>;
+}
+
+export interface WordCounts {
+  /** How often each word or variant occurs. */
+  readonly occurrences: ReadonlyMap<string, number>;
+  /** The number of distinct words, without variants. */
+  readonly distinct: number;
+}
+
+/** word-counts.ts has these functions. */
+export interface WordFinder extends Pick<typeof words, 'canDivide' | 'readingsOf' | 'searchWordsOf'> {
+  countWords(texts: readonly string[], most?: number): Steps<WordCounts>;
+  textsIn(value: Value | undefined): readonly string[];
+  wordsAt(state: DocumentState, path: Path): FieldWords;
+}
 
 let registered: WordFinder | undefined;
 
