@@ -57,6 +57,8 @@ export interface RecordedEvent {
   readonly author: WeakRef<WatchedReads<Part>>;
   /** @see WatchedReads.version */
   readonly version: number;
+  /** The number of the event among those of its author. */
+  readonly number: number;
   readonly places: readonly PlacedReads[];
 }
 
@@ -211,15 +213,18 @@ export class LiveSelection implements OpenLiveQuery {
       chained(chained(rehearse(), watch), (placed) => {
         // Nobody has asked whether members would find the same.
         if (placed === undefined && execution.use) execution.use.isNoted = true;
-        if (placed && !recording.hasFailed) recorded?.({ author: new WeakRef(reads), version, places: placed });
+        if (placed && !recording.hasFailed)
+          recorded?.({ author: new WeakRef(reads), version, number: event.number, places: placed });
         return result;
       }),
     );
   }
 
   /** A36. Takes the reads of another subscription's equal event, unless its own execution would find something else. */
-  adopt(event: WatchedEvent, { author, version, places }: RecordedEvent, isSameVersion: () => boolean): boolean {
+  adopt(event: WatchedEvent, recorded: RecordedEvent, isSameVersion: () => boolean): boolean {
     if (this.#isClosed) return false;
+    if (this.#holdsAlready(event, recorded)) return true;
+    const { author, version, places } = recorded;
     const own = this.#parts.reads;
     const outdated = new Set<SharedRead>();
     for (const [, reads] of places)
@@ -232,6 +237,15 @@ export class LiveSelection implements OpenLiveQuery {
     this.#hold({ event, version, placed: places, outdated, hasFailed: false });
     this.#heap = undefined;
     return true;
+  }
+
+  /**
+   * Whether this query has taken these reads for the same event, and nothing has outdated one since. So it is for the
+   * first event of each colleague who joins after a write that does not concern the query.
+   */
+  #holdsAlready({ number }: WatchedEvent, recorded: RecordedEvent): boolean {
+    if (this.#parts.hasOutdated || this.#isInherited || number !== this.#count) return false;
+    return recorded.number === number && recorded.author.deref() === this.#parts.reads;
   }
 
   /** Undefined if there is none. */

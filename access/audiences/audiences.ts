@@ -7,7 +7,8 @@ import { isUnsettled } from '../../replica/crdt/unsettled.ts';
 import { fieldReader } from '../../replica/query/filters/fields.ts';
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import { costOfMatching, matching } from '../../replica/query/plans/matching.ts';
+import { fewMatches } from '../../replica/query/plans/few-matches.ts';
+import { costOfMatching } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { unsettled } from '../judgement.ts';
 import { isJoin, joinedIds, type Some } from '../rule-filter.ts';
@@ -40,6 +41,15 @@ export class Audiences {
     this.#grants = grants;
     this.#turns = turns?.size === 0 ? undefined : turns;
     this.#verdicts = new Verdicts(reader);
+  }
+
+  /**
+   * A55. The same audiences for one crowd, kept until a collection that its rules read is written. So colleagues who
+   * join between writes to other collections walk no reference twice. Only for the present version.
+   */
+  lastingFor(crowd: Crowd): Audiences {
+    crowd.audiences ??= new Audiences(this.reader, this.#grants);
+    return crowd.audiences;
   }
 
   isAllSettled(collection: string): boolean {
@@ -118,16 +128,18 @@ export class Audiences {
       const target = this.reader.get(join.collection, id);
       return target === undefined ? nobody : this.of(crowd, behind, target);
     }
-    const { documents } = costOfMatching(this.reader, join.collection, mayReferTo(join, id));
-    if (documents <= mostTested) return this.#ofReferring(crowd, join, behind, id);
+    const ofFew = this.#ofReferring(crowd, join, behind, id, mostTested);
+    if (ofFew !== undefined) return ofFew;
     return {
       has: (viewer) => this.#looksUp(viewer, place, id),
-      candidates: () => (documents > mostListed ? undefined : this.#ofReferring(crowd, join, behind, id).candidates()),
+      candidates: () => this.#ofReferring(crowd, join, behind, id, mostListed)?.candidates(),
     };
   }
 
-  #ofReferring(crowd: Crowd, some: Some, behind: Term, id: string): Audience {
-    const referring = [...matching(this.reader, some.collection, mayReferTo(some, id))].flat();
+  /** Undefined if more than `most` documents may refer to the id. */
+  #ofReferring(crowd: Crowd, some: Some, behind: Term, id: string, most: number): Audience | undefined {
+    const referring = fewMatches(this.reader, some.collection, mayReferTo(some, id), most);
+    if (referring === undefined) return undefined;
     return union(referring.flatMap((one) => (joinedIds(some, one).includes(id) ? this.of(crowd, behind, one) : [])));
   }
 

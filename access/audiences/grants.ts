@@ -7,7 +7,7 @@ import { compileFilter, type Filter } from '../../replica/query/filters/filter.t
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { QueryIndex } from '../../replica/query/live/query-index.ts';
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
-import { costOfMatching, matching } from '../../replica/query/plans/matching.ts';
+import { fewMatches } from '../../replica/query/plans/few-matches.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { joinedIds, plainFilter, type Some } from '../rule-filter.ts';
 import { textOf } from '../text.ts';
@@ -86,13 +86,13 @@ export class Grants<Holder> {
 
   #read(grant: Grant<Holder>): void {
     const { join, filter } = grant;
-    if (costOfMatching(this.#reader, join.collection, filter).documents > liveLimits.grantDocuments) {
+    const matches = fewMatches(this.#reader, join.collection, filter, liveLimits.grantDocuments);
+    if (matches === undefined) {
       this.#uncounted.add(grant);
       return;
     }
     grant.counts = new Map();
-    for (const matches of matching(this.#reader, join.collection, filter))
-      for (const id of matches.flatMap((match) => joinedIds(join, match))) this.#count(grant, id, 1);
+    for (const match of matches) for (const id of joinedIds(join, match)) this.#count(grant, id, 1);
   }
 
   #clear(grant: Grant<Holder>): void {

@@ -5,7 +5,7 @@
 
 import { idPath } from '../../replica/query/filters/fields.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
-import { costOfMatching, matching } from '../../replica/query/plans/matching.ts';
+import { fewMatches } from '../../replica/query/plans/few-matches.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { unsettled } from '../judgement.ts';
 import { namedIds } from '../narrowed-rule.ts';
@@ -50,6 +50,6 @@ export function questionsOf(
   if (isNamed && audiences.isAllSettled(collection)) return named;
   // R2. The rule also judges the reference of a second creator, which may be another one.
   const rest = isNamed ? both(unsettled, filter) : filter;
-  if (costOfMatching(reader, collection, rest).documents > mostQuestions) return undefined;
-  return [...(isNamed ? named : []), ...about([...matching(reader, collection, rest)].flat())];
+  const matches = fewMatches(reader, collection, rest, mostQuestions);
+  return matches && [...(isNamed ? named : []), ...about(matches)];
 }

@@ -66,6 +66,7 @@ export class Router implements Watcher {
     if (viewer.followers.size > 0) return;
     viewer.leave(this.#grants);
     this.#present = undefined;
+    viewer.crowd.audiences = undefined;
     if (viewer.crowd.viewers.size === 0) this.#dissolve(viewer.crowd);
   }
 
@@ -92,6 +93,7 @@ export class Router implements Watcher {
   judge(touched: Touched | undefined): void {
     this.version += 1;
     this.#present = undefined;
+    for (const crowd of this.#crowdsReading(touched)) crowd.audiences = undefined;
     try {
       if (touched === undefined) this.#beginAgain();
       else this.#route(touched);
@@ -115,8 +117,16 @@ export class Router implements Watcher {
     this.#grants.apply(changes);
     const transition = this.#transition(changes, touched.before);
     for (const { holders } of transition.turns.keys()) for (const viewer of holders) this.#regrant(viewer);
-    const crowds = [...transition.changes.keys()].flatMap((name) => [...(this.#byCollection.get(name)?.crowds ?? [])]);
-    for (const crowd of new Set(crowds)) if (!crowd.interests.isEmpty) route(crowd, transition);
+    for (const crowd of this.#crowdsReading(touched)) if (!crowd.interests.isEmpty) route(crowd, transition);
+  }
+
+  /** @param touched undefined if anything may have changed */
+  #crowdsReading(touched: Touched | undefined): ReadonlySet<Crowd> {
+    if (touched === undefined) return new Set(this.#crowds.values());
+    const crowds = new Set<Crowd>();
+    for (const { collection } of touched.changes.keys())
+      for (const crowd of this.#byCollection.get(collection)?.crowds ?? []) crowds.add(crowd);
+    return crowds;
   }
 
   #beginAgain(): void {

@@ -6,7 +6,7 @@ import { isUnsettled } from '../../replica/crdt/unsettled.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { mayDifferAt } from '../../replica/query/indexes/index-fields.ts';
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
-import { costOfMatching, matching } from '../../replica/query/plans/matching.ts';
+import { fewMatches } from '../../replica/query/plans/few-matches.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { unsettled } from '../judgement.ts';
@@ -81,8 +81,7 @@ export class TurnedDocuments {
   matches(collection: string, filter: Filter | undefined, most: number): readonly StoredDocument[] | undefined {
     const { reader } = this.#transition.after;
     if (filter?.kind === 'or' && filter.filters.length === 0) return [];
-    const { documents } = costOfMatching(reader, collection, filter);
-    return documents > most ? undefined : [...matching(reader, collection, filter)].flat();
+    return fewMatches(reader, collection, filter, most);
   }
 
   #idsOf(term: JoinTerm, most: number): readonly string[] | undefined {

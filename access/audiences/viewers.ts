@@ -14,6 +14,7 @@ import { conditionsOf, isPlain, plainFilter, type RuleFilter, type SightRules } 
 import { fieldsReadBy } from '../rule-timeline.ts';
 import { sightRules } from '../sight.ts';
 import { shortHash, textOf } from '../text.ts';
+import type { Audiences } from './audiences.ts';
 import type { Grant, Grants } from './grants.ts';
 import { isGrant, type Term, termOf } from './terms.ts';
 
@@ -81,6 +82,8 @@ export class Crowd {
   readonly interests = new QueryIndex<Interest>();
   /** Each place of a claim stands for a collection. */
   readonly claims = new QueryIndex<Viewer>();
+  /** Those of the present version. The router drops them when a collection of `fields` is written. */
+  audiences: Audiences | undefined;
 
   constructor(name: string, form: SightForm) {
     this.name = name;

@@ -91,7 +91,8 @@ export class SharedRead implements Interest {
     const { visible, masks } = this.crowd.form;
     const isCount = found.dependsOn === 'number' && !readsMasked(filter, masks);
     const shown = isCount ? [] : masks.filter((_, place) => !unshown?.includes(place));
-    return questionsOf(present, this.crowd, [visible, ...shown.map(({ term }) => term)], this.filter);
+    const terms = [visible, ...shown.map(({ term }) => term)];
+    return questionsOf(present.lastingFor(this.crowd), this.crowd, terms, this.filter);
   }
 
   /** @param isCurrent whether the read holds for the holder at present @returns how many of its owners hold it now */

@@ -1,6 +1,7 @@
 /** Colleagues as members of one topic. alone.test.ts checks their events with random rules. */
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { SharedRead } from '../../../access/live/shared-read.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -197,4 +198,49 @@ it('A49: a reader who resumes a list gets its own changes, and then joins the ot
 
   expect([eventsOf(resumed), eventsOf(withForeignToken)]).toMatchObject([[{ initial: false }], [{ initial: true }]]);
   expect(await topicSizes()).toEqual([4]);
+});
+
+it('A55: a colleague with other grants needs no search for each card, also after a write to other cards', async () => {
+  await put('songs', ...singers.map((soloist) => ({ _id: `solo of ${soloist}`, choir: 'big', soloist })));
+  await put('voices', ...['s4', 's5'].map((singer) => ({ singer, choir: 'other' })));
+  const soloists = board('soloist { name }');
+  const searchesToJoin = async (singer: string) => {
+    await put('songs', { _id: 'round', title: `before ${singer}` });
+    const before = searchesOf(api);
+    await open(singer, soloists);
+    return searchesOf(api) - before;
+  };
+  await open('s0', soloists);
+  await open('s3', soloists);
+
+  // The one search finds the colleague's own voices.
+  expect([await searchesToJoin('s4'), await searchesToJoin('s5')]).toEqual([1, 1]);
+  expect(await topicSizes()).toEqual([4]);
+});
+
+it('A55: who sees a document is judged anew after a write behind the rule', async () => {
+  await put('singers', { _id: 'guest', name: 'guest' });
+  await put('songs', { _id: 'hymn', soloist: 'guest' });
+  await put('voices', { singer: 's4', choir: 'other' });
+  const soloists = board('soloist { name }');
+  const readers = [await open('s0', soloists), await open('s3', soloists)];
+  expect(await topicSizes()).toEqual([2]);
+
+  await put('voices', { singer: 'guest', choir: 'other' });
+  readers.push(await open('s4', soloists), await open('s1', soloists));
+
+  const names = readers.map((reader) => eventsOf(reader).at(-1).nodes[0].soloist?.name);
+  expect(names).toEqual([undefined, 'guest', 'guest', undefined]);
+});
+
+it('A36: a colleague who joins after a write to another choir takes the first event without holding its reads again', async () => {
+  await open('s0');
+  await open('s1');
+  await put('songs', { _id: 'round', title: 'Canon' });
+  using held = vi.spyOn(SharedRead.prototype, 'hold');
+
+  const [first] = eventsOf(await open('s2'));
+
+  expect(first.nodes).toEqual([{ _id: 'hymn', soloist: { name: 's0' }, notes: { totalCount: 1 } }]);
+  expect(held).not.toHaveBeenCalled();
 });
