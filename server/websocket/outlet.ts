@@ -2,11 +2,13 @@
  * The outlet of one WebSocket. All that is sent goes through it, so that unsent bytes and partly received messages can
  * be limited. Events are written as prepared frames; ws writes everything else.
  */
+
 import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { WebSocket } from 'ws';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import { isLongMessage, piecesOf } from '../../common/message-pieces.ts';
+import type { Turns } from '../../replica/environment/turns.ts';
 import { isWorthDeflating } from '../compression/deflated-message.ts';
 import { InflatedFragments } from '../compression/inflated-fragments.ts';
 import type { SecretFinder } from '../operation/result.ts';
@@ -56,6 +58,7 @@ export class WebSocketOutlet implements Outlet, Line {
   readonly #fragments: InflatedFragments | undefined;
   readonly #deflates: boolean;
   #isCorked = false;
+  #isGathering = false;
   /** Undefined until the first is postponed: most connections have none. */
   #postponed: PostponedAnswers | undefined;
   readonly #ended: (id: string) => void;
@@ -250,12 +253,24 @@ export class WebSocketOutlet implements Outlet, Line {
     return false;
   }
 
-  /** Collects what one turn writes into one system call. */
+  /** Collects what one tick writes into one system call. */
   cork(): void {
     if (this.#isCorked) return;
     this.#isCorked = true;
     this.#stream.cork();
     if (WebSocketOutlet.#corked.push(this) === 1) process.nextTick(WebSocketOutlet.#uncorkAll);
+  }
+
+  /** Collects what is written until the next turn into one system call. */
+  gather(turns: Pick<Turns, 'inNextTurn'>): void {
+    if (this.#isGathering) return;
+    this.#isGathering = true;
+    this.#stream.cork();
+    turns.inNextTurn(() => {
+      this.#isGathering = false;
+      this.#stream.uncork();
+      this.#measure();
+    });
   }
 
   static #uncorkAll(): void {

@@ -1,4 +1,5 @@
 import type { Logger } from '../../common/logger.ts';
+import type { Turns } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Intercept } from '../execution/interceptor.ts';
@@ -21,6 +22,7 @@ export interface Upgraded extends Credentials {
 export interface SessionServices {
   readonly execution: Execution;
   readonly admissions: Admissions;
+  readonly turns: Turns;
   readonly presence: Presence;
   readonly identity: Identity;
   readonly audit: AuditLog | undefined;

@@ -369,6 +369,7 @@ export class WebSocketSession implements Holder, Dismissible {
     const isWaiting = () => id in context.subscriptions;
     const queued = (admitted: Promise<void>) => {
       this.#admitted = admitted;
+      void admitted.then(() => this.#gatherFirstEvents());
     };
     const others = () => this.#subscriptions();
     const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued, others, relay };
@@ -379,6 +380,11 @@ export class WebSocketSession implements Holder, Dismissible {
       this.#closesInstead(answer.errors?.[0]?.message ?? '');
     this.#opening -= 1;
     return answer;
+  }
+
+  /** The waiting subscriptions of a client start in a row, so their first events can share a system call. */
+  #gatherFirstEvents(): void {
+    if (this.#opening > 1) this.outlet.gather(this.#options.turns);
   }
 
   /** L79. A socket with nothing to lose is closed in the place of a refusal, as stock clients retry only that. */

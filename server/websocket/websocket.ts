@@ -8,7 +8,6 @@ import { anonymous } from '../../access/principal.ts';
 import { httpLimits } from '../../common/limits/http.ts';
 import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
-import type { Turns } from '../../replica/environment/turns.ts';
 import type { Intercept } from '../execution/interceptor.ts';
 import { Prepared } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
@@ -27,7 +26,6 @@ import type { SessionServices, Upgraded } from './session-options.ts';
 export interface WebSocketsOptions extends SessionServices {
   readonly schema: GraphQLSchema;
   readonly dismissals: Dismissals;
-  readonly turns: Turns;
   readonly arrivals: Arrivals;
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
@@ -163,7 +161,7 @@ export class WebSockets {
 
   #opened(socket: WebSocket, request: IncomingMessage, client: Upgraded): void {
     const stream = request.socket;
-    const { execution, admissions, presence, identity, audit, failures, logger } = this.#options;
+    const { execution, admissions, turns, presence, identity, audit, failures, logger } = this.#options;
     const { socketBuffers, costs, limited, elapsed, sockets, dismissals } = this.#options;
     // Each socket keeps these, and a spread of all the server's options would take three kilobytes.
     const session = new WebSocketSession(socket, stream, {
@@ -173,6 +171,7 @@ export class WebSockets {
       isClosing: () => this.#isClosing,
       execution,
       admissions,
+      turns,
       presence,
       identity,
       audit,

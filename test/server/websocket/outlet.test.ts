@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Socket } from 'node:net';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { presenceLimits } from '../../../common/limits/presence.ts';
 import { Connection } from '../../../server/subscriptions/connection.ts';
@@ -146,4 +147,21 @@ describe('E12: postponed answers', () => {
     expect(await ids(client, 2)).toEqual(long);
     client.terminate();
   });
+});
+
+it('sends the first events that it gathers over several ticks in one write', async () => {
+  const { outlet, client } = await opened();
+  const received = messages(client, 3);
+  using writes = vi.spyOn(Socket.prototype, '_writev');
+  const due: (() => void)[] = [];
+
+  for (const id of ['a', 'b', 'c']) {
+    outlet.gather({ inNextTurn: (call) => due.push(call) });
+    outlet.write(messageHead(id), new Payload({ data: {} }));
+    await new Promise(process.nextTick);
+  }
+  for (const call of due) call();
+
+  expect(writes.mock.calls.map(([chunks]) => chunks.length)).toEqual([3]);
+  expect(await received).toMatchObject(['a', 'b', 'c'].map((id) => [false, { id }]));
 });
