@@ -49,6 +49,8 @@ export class Profile {
   readonly elapsed: () => number;
   /** In the order in which they began. */
   readonly reads: Reads[] = [];
+  /** How long a subscription has waited for its start. */
+  queuedMilliseconds = 0;
   readonly #root = new FieldProfile(this, undefined, '');
   /** The last field that returned a promise: an async resolver goes on without its field on the stack. */
   #pending: FieldProfile | undefined;

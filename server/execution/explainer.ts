@@ -70,8 +70,10 @@ export class Explainer {
     };
   }
 
-  /** @param milliseconds of the whole operation, with its waits */
-  finished(operation: Operation, profile: Profile, milliseconds: number): void {
+  /** @param wholeMilliseconds of the operation, with its waits */
+  finished(operation: Operation, profile: Profile, wholeMilliseconds: number): void {
+    // After a restart, all subscriptions wait for their start. They would push the slow operations off the list.
+    const milliseconds = wholeMilliseconds - profile.queuedMilliseconds;
     const { schema, slowMilliseconds = Number.POSITIVE_INFINITY } = this.#options;
     this.#log(operation, profile);
     if (milliseconds < Math.min(slowMilliseconds, inspectionLimits.slowMilliseconds) || operation.isIntrospection)

@@ -67,7 +67,10 @@ export class SubscriptionStarter {
     const admitted = admissions?.enter({ client: request.client, group: keys.execution ?? keys.topic, bytes });
     if (admitted !== undefined) {
       reader.queued?.(admitted);
+      const { profile } = request;
+      const queuedAt = profile?.elapsed() ?? 0;
       await admitted;
+      if (profile) profile.queuedMilliseconds += profile.elapsed() - queuedAt;
       if (!reader.isWaiting()) return {};
       subscriptions.check(keys.characters, reader.connection);
     }

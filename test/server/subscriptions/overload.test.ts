@@ -14,7 +14,8 @@ const write = (id: string) =>
 
 it('L79: takes writes while subscriptions wait, and tells further clients to come back', async () => {
   const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 1 });
-  await using server = await openServer(clubSite, { turns, waitingBytes: 4 * waitingBytesOf(0) });
+  let now = 0;
+  await using server = await openServer(clubSite, { turns, elapsed: () => now, waitingBytes: 4 * waitingBytesOf(0) });
   await foundClub(server, 'ann', 'bob', 'cy');
   using ann = await connect(server, 'ann');
   using bob = await connect(server, 'bob');
@@ -40,12 +41,15 @@ it('L79: takes writes while subscriptions wait, and tells further clients to com
   expect(await Promise.race(others.map(({ closed }) => closed))).toBe(1013);
   expect((await server.ask(write('meanwhile'), {}, await as('cy'))).errors).toEqual([]);
 
+  now += 1_000;
   release();
   expect((await ann.next('waits')).data.posts.nodes).toEqual([{ _id: 'meanwhile' }]);
   expect((await ann.next('waits')).data.posts.nodes).toHaveLength(2);
   using cy = await connect(server, 'cy');
   cy.send('later', board);
   expect((await cy.next('later')).data.posts.nodes).toHaveLength(2);
+  const inspected = await server.ask('{ replica { inspection { slowOperations { kind } } } }', {}, bearer(adminSecret));
+  expect(inspected.data).toEqual({ replica: { inspection: { slowOperations: [] } } });
 });
 
 it('L80: refuses subscriptions before its heap is full, keeps taking writes, and recovers', {
