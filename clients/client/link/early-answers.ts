@@ -15,7 +15,6 @@ import type { DeviceStorage } from '../../storage/storage.ts';
 import type { EarlyQuery, Operation } from '../api/operations.ts';
 import { tokenIn } from '../api/results.ts';
 import type { Result } from '../api/types.ts';
-import type { DeviceCode } from '../session/device-code.ts';
 import type { StorageMonitor } from '../storage/storage-monitor.ts';
 import { devicePrefix, partOf } from '../storage/user-storage.ts';
 import type { OnlineLink } from './online-link.ts';
@@ -29,11 +28,18 @@ export interface EarlyAnswer {
   readonly result: Result;
 }
 
+/** @see DeviceCode */
+interface EngineCode {
+  readonly loaded: object | undefined;
+  readonly error: Error | undefined;
+  get(): Promise<unknown>;
+}
+
 export interface EarlyAnswersOptions {
   readonly link: OnlineLink;
   readonly storage: DeviceStorage;
   readonly monitor: Pick<StorageMonitor, 'unlessHanging'>;
-  readonly code: Pick<DeviceCode<unknown>, 'get' | 'loaded' | 'error'>;
+  readonly code: EngineCode;
 }
 
 type Read = Omit<EarlyAnswer, 'result'>;

@@ -98,8 +98,8 @@ export class User {
     const refused = (error: Error & { readonly code?: string }) => {
       const isTooLarge = error.code === 'PAYLOAD_TOO_LARGE' && Object.keys(this.#budget).length > 0;
       const isUnstored = error.code === 'STORAGE_FAILED' && this.outages.wasOnSince(askedAt);
-      if (!isTooLarge && !isUnstored && !isOfMissingChunk(error))
-        this.#judge.fault('failed preload', `${screen} gets ${error}`);
+      if (isOfMissingChunk(error)) this.visited.delete(screen);
+      else if (!isTooLarge && !isUnstored) this.#judge.fault('failed preload', `${screen} gets ${error}`);
       return false;
     };
     return this.client.preload(screen).then(() => true, refused);
