@@ -346,7 +346,8 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
   #beginWindows(set: WindowSet, start: Start | undefined): void {
     const summary = start?.kind === 'summary' ? start.summary : undefined;
     const needsSummary = this.#paged.compares && !summary && start?.kind !== 'nothing';
-    const windows = new EachWindows(set, this.#host.replica, this.#copy, true);
+    // A colleague's rows show the same, but may lack increments that cancel out, which a recount must find.
+    const windows = new EachWindows(set, this.#host.replica, this.#recounts ? undefined : this.#copy, true);
     this.#replaceWindows(windows);
     this.#begin(needsSummary ? done(differingPage(0)) : windowPages(this.#paged, windows, summary));
   }

@@ -1,5 +1,6 @@
 /** Colleagues share the plans and the heads of their windows. That saves work, and shows nobody another's rows. */
 import { afterEach, expect, it, vi } from 'vitest';
+import { MissedChanges } from '../../../access/returns/missed-changes.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { encodeGlobalId } from '../../../resolvers/global-ids.ts';
 import { SyncSource } from '../../../resolvers/sync/sync-source.ts';
@@ -118,6 +119,18 @@ it('V226, V227: a write that a team watches reads its window once, and then move
   expect(reads).toHaveBeenCalledTimes(1);
   // Both sides of the edit, for the head of the device that has read, and for that of all others.
   expect(tests.mock.calls.length).toBeLessThanOrEqual(4);
+});
+
+it('V228: a return finds what its user has missed once for all scopes of a collection', async () => {
+  await openTeam();
+  await write(put('issues', 'w1 1', { budget: 100 }), put('issues', 'w1 11', { budget: 100 }));
+  const searches = vi.spyOn(MissedChanges.prototype, 'readWith');
+  const device = there(devices[0], 'device');
+
+  await device.sync();
+
+  expect(patchedIds(device)).toEqual(['w1 1', 'w1 11']);
+  expect(searches).toHaveBeenCalledTimes(1);
 });
 
 it('V229: a return and its small events execute nothing', async () => {
