@@ -25,7 +25,7 @@ export class OperationTurns {
     this.#meter = meter;
   }
 
-  /** The same turns for a source that outlives its request. A profile keeps plans, so it stays only if a client gets it. */
+  /** For a source that outlives its request. A profile keeps query plans, so it stays only if a client gets it. */
   forSubscription(): OperationTurns {
     return this.profile?.isExplained ? this : new OperationTurns(this.#turns, this.#meter);
   }

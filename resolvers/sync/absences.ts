@@ -6,7 +6,7 @@ import type { Steps } from '../../replica/environment/turns.ts';
 
 export class Absences implements Disposable {
   readonly #replica: GuardedReplica;
-  /** By collection and version. The copy keeps the user's grants and the filed writes until the scopes have their own. */
+  /** By collection and version. The copy keeps the user's grants and the filed writes until a scope has its own. */
   readonly #byName = new Map<string, { readonly copy: Disposable; readonly missed: MissedChanges }>();
 
   constructor(replica: GuardedReplica) {
