@@ -8,7 +8,9 @@ import { LocalWriter } from '../../clients/device/writer.ts';
 import { leftWatchLimits } from '../../common/limits/devices.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
+import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
+import { idOf } from '../../uploads/records/attachments.ts';
 import { scaled, seed } from '../seed.ts';
 import { Random } from '../simulation/random.ts';
 import { manifestFor, operation, resultOf, type TestOperation } from './device.ts';
@@ -16,7 +18,7 @@ import { manifestFor, operation, resultOf, type TestOperation } from './device.t
 const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn, remove: t.signedIn };
 
 const collections = {
-  people: t.collection('Person', { name: t.string() }, { access }),
+  people: t.collection('Person', { name: t.string(), photo: t.attachment() }, { access }),
   cards: t.collection(
     'Card',
     {
@@ -33,6 +35,7 @@ const collections = {
 
 const resolvers = {
   Card: { byline: ({ title, owner }, _, { get }) => `${title} by ${get('people', owner)?.name}` },
+  Person: { picture: ({ photo }, _, { fileUrl }) => fileUrl(photo) },
   Query: {
     titles: (_, __, { find }) => find('cards', { first: 9 }).flatMap(({ title }) => title ?? []),
     reds: (_, __, { find }) => find('cards', { first: 20 }).filter(({ title }) => title === 'red'),
@@ -45,6 +48,9 @@ const resolvers = {
 const app = t.defineCollections(collections, {
   extend(builder, { shared }) {
     builder.objectField('Card', 'byline', (field) => field.string({ resolve: shared(resolvers.Card.byline) }));
+    builder.objectField('Person', 'picture', (field) =>
+      field.string({ nullable: true, resolve: shared(resolvers.Person.picture) }),
+    );
     builder.queryFields((field) => ({
       titles: field.stringList({ resolve: shared(resolvers.Query.titles) }),
       reds: field.field({ type: ['Card'], resolve: shared(resolvers.Query.reds) }),
@@ -120,11 +126,10 @@ describe('the work', () => {
     const { answers } = open(engine, byOwner);
     const pages = vi.spyOn(LocalReader.prototype, 'page');
 
-    engine.update({ rows: [['cards', 'c0', undefined]] });
+    engine.update({ rows: [card(0, { title: 'new' })] });
 
     expect(pages.mock.calls.map(([{ collection }]) => collection)).toEqual(['cards']);
-    expect(answers).toHaveLength(1);
-    engine.update({ rows: [card(0, { title: 'new' })] });
+    expect(answers).toHaveLength(2);
     expect(answers.at(-1)).toEqual(engine.query(byOwner));
   });
 
@@ -152,6 +157,39 @@ describe('the work', () => {
     expect(visit(engine, others(sizeOf(), count))).toBe(later.at(-1));
     expect(visit(engine, others(0, 0))).not.toBe(oldest);
   });
+});
+
+it('V216: a change shows although it comes behind many rows of another collection', () => {
+  const engine = engineWith([whole('cards')], [card(0)]);
+  const { answers } = open(engine, operation('{ cards { nodes { title } } }'));
+
+  engine.update({ rows: [...notes(600, ''), card(0, { title: 'late' })] });
+
+  expect(answers.at(-1)).toMatchObject({ result: { data: { cards: { nodes: [{ title: 'late' }] } } } });
+});
+
+it('V218: a mutation runs again if rows arrive together with it', () => {
+  const engine = engineWith([whole('cards')], [card(0)]);
+  const vote = operation('mutation { vote(id: "c0") }');
+
+  engine.attempt(vote);
+  engine.update({ rows: [card(0, { votes: 5 })], operations: [vote] });
+
+  expect(visit(engine, operation('{ card(id: "c0") { votes } }'))).toEqual({ card: { votes: 6 } });
+});
+
+it('V215: a return asks for the URL of a file again, as the former one may be revoked', () => {
+  const content = { sha256: '0'.repeat(64), size: 1, filename: 'a.png', contentType: 'image/png' };
+  const id = idOf({ ...content, metadata: {} });
+  const file = rowOf(attachmentsCollection, id, { ...content, metadata: '{}' });
+  const engine = engineWith([whole('people')], [file, rowOf('people', 'p0', { photo: { $attachment: id } })]);
+  const request = operation('{ people { nodes { picture } } }');
+  const urls = ['first', 'second'];
+  engine.useFileUrls(() => urls.shift());
+
+  const shown = [visit(engine, request), visit(engine, request)];
+
+  expect(shown).toEqual(['first', 'second'].map((picture) => ({ people: { nodes: [{ picture }] } })));
 });
 
 const screens = [
