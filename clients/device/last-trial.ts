@@ -3,7 +3,7 @@ import type { QueuedOperation, Trial } from './engine-types.ts';
 import { sameJson } from './results.ts';
 import type { Effect } from './store.ts';
 
-/** All but the document that decides what an operation writes. */
+/** What decides the writes of an operation, besides its document. */
 const inputsOf = ({ operationName, variables, seed, writtenAt, matched, numbers, files }: QueuedOperation) => [
   operationName,
   variables,
