@@ -7,7 +7,7 @@ import type { openPasses } from '../passes/passes.ts';
 import { ChunkLoader } from '../session/chunk-loader.ts';
 import type { OptionalChunks, OptionalCode } from '../session/optional-code.ts';
 
-interface AllCode extends OptionalCode {
+export interface AllCode extends OptionalCode {
   readonly sites: { readonly Addresses: typeof Addresses; readonly openPasses: typeof openPasses };
 }
 
