@@ -25,6 +25,8 @@ interface Requests {
   readonly processor: number;
   readonly writes: readonly number[];
   readonly queries: readonly number[];
+  /** An overloaded server fails requests. Their times count, too. */
+  readonly failed: number;
 }
 
 /** In seconds. */
@@ -47,6 +49,7 @@ class Members {
   readonly #server: Tideline;
   readonly #works: readonly Work[];
   #round = 0;
+  #failed = 0;
 
   constructor(server: Tideline, issues: number) {
     this.#server = server;
@@ -61,12 +64,14 @@ class Members {
       for (const work of this.#works)
         await this.#ask(work, round, work.key === 'issue' ? { id: newIssue(round)._id } : work.variablesOf(round));
     }
+    if (this.#failed > 0) throw new Error('requests have failed before the import');
   }
 
   /** Members do not wait for each other, so each request is sent at its time, however many are unanswered. */
   async measure(): Promise<Requests> {
     const times: Record<'writes' | 'queries', Promise<number>[]> = { writes: [], queries: [] };
     const before = await this.#server.seconds();
+    this.#failed = 0;
     let due = performance.now();
     for (const end = this.#round + rounds; this.#round < end; this.#round += 1)
       for (const work of this.#works) {
@@ -77,14 +82,16 @@ class Members {
       }
     const [writes, queries] = await Promise.all([Promise.all(times.writes), Promise.all(times.queries)]);
     const seconds = (await this.#server.seconds()) - before;
-    return { writes, queries, processor: (1_000 * seconds) / (writes.length + queries.length) };
+    return { writes, queries, failed: this.#failed, processor: (1_000 * seconds) / (writes.length + queries.length) };
   }
 
   /** @returns the milliseconds until the answer */
   async #ask(work: Work, round: number, variables: object): Promise<number> {
     const ask = await this.#server.signIn(turnOf(round).member.id);
     const begun = performance.now();
-    await ask(work.tideline, variables);
+    await ask(work.tideline, variables).catch(() => {
+      this.#failed += 1;
+    });
     return performance.now() - begun;
   }
 }
@@ -133,6 +140,7 @@ function rowsOf({ name, atOnce, onceIndexed, later }: Side): readonly (readonly 
     `${name}, ${moment}`,
     ...figures.flatMap((of) => [of(requests).toFixed(1), (of(requests) / of(later)).toFixed(1)]),
     Math.max(...requests.writes, ...requests.queries).toFixed(0),
+    `${requests.failed}`,
   ];
   return [row('at once', atOnce), row('with whole indexes', onceIndexed), row('later', later)];
 }
@@ -149,7 +157,7 @@ function report(sides: readonly Side[], issues: number): readonly string[] {
     import's work. Times are in milliseconds, and each ratio is to "later". The aim is 3.`,
     '',
     markdownTable([
-      ['requests', 'CPU, each', 'ratio', 'median write', 'ratio', 'median query', 'ratio', 'longest wait'],
+      ['requests', 'CPU, each', 'ratio', 'median write', 'ratio', 'median query', 'ratio', 'longest wait', 'failed'],
       ...sides.flatMap(rowsOf),
     ]),
     'An import ends when its indexes serve. These times are in seconds, and include the requests made meanwhile.',
@@ -167,7 +175,9 @@ export async function measureAfterImport(compiled: Compiled, baseline: Baseline,
   for (const [name, checkout] of Object.entries({ 'this commit': root, [baseline.commit]: baseline.checkout })) {
     rmSync(folder, { recursive: true, force: true });
     await using server = await Tideline.start(compiled, folder, withoutBudget, checkout);
-    sides.push(await measureSide(name, server, issues));
+    const side = await measureSide(name, server, issues);
+    console.error(JSON.stringify([rowsOf(side), side.answered, side.indexed]));
+    sides.push(side);
   }
   return report(sides, issues);
 }
