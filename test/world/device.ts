@@ -127,7 +127,13 @@ export class Device extends Browser {
 
   #downloadsOf({ globals, process }: Page): () => Promise<void> {
     const wait = (milliseconds: number) => new Promise<void>((resolve) => globals.setTimeout(resolve, milliseconds));
-    return drawDownloads(this.#world.randomOf(`chunks of ${process.name}`), this.line.isCut, wait);
+    const download = drawDownloads(this.#world.randomOf(`chunks of ${process.name}`), this.line.isCut, wait);
+    // A download takes no line, so the world would otherwise seem to have settled.
+    const stir = (what: string) => this.#world.stir(process.name, () => what);
+    return () => {
+      stir('requests a chunk');
+      return download().finally(() => stir('has the answer for a chunk'));
+    };
   }
 
   /** Cuts the lines, and tells the pages. */
