@@ -126,7 +126,8 @@ export class Device extends Browser {
   }
 
   #downloadsOf({ globals, process }: Page): () => Promise<void> {
-    const wait = (milliseconds: number) => new Promise<void>((resolve) => globals.setTimeout(resolve, milliseconds));
+    const wait = (milliseconds: number) =>
+      new Promise<void>((resolve) => globals.setTimeout(() => resolve(), milliseconds));
     const download = drawDownloads(this.#world.randomOf(`chunks of ${process.name}`), this.line.isCut, wait);
     // A download takes no line, so the world would otherwise seem to have settled.
     const stir = (what: string) => this.#world.stir(process.name, () => what);
