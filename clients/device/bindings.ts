@@ -56,6 +56,9 @@ export interface Payload<Written = unknown> {
 /** By the field of a schema. */
 export const resolvers = new WeakMap<object, Resolver>();
 
+/** The fields whose resolvers the app has written. */
+export const appFields = new WeakSet<object>();
+
 function bind(type: GraphQLNamedType | null | undefined, bindings: Bindings): void {
   if (!isObjectType(type)) return;
   for (const [name, binding] of Object.entries(bindings)) {

@@ -20,7 +20,7 @@ import { withInfo } from '../../resolvers/typed/resolver-info.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppCall, failureOf } from './app-code.ts';
-import { type Resolver, resolvers } from './bindings.ts';
+import { appFields, type Resolver, resolvers } from './bindings.ts';
 import { LocalReader } from './reader.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { noteUnnumbered } from './unnumbered.ts';
@@ -83,6 +83,7 @@ function resolverOf(
   const informed = ofPage && withInfo(ofPage, type.name, field.name);
   const own: SharedResolver | undefined = relation ? relationResolver(relation) : informed;
   if (property === undefined && own === undefined) return undefined;
+  if (ofPage) appFields.add(field);
   const foreign = foreignTypeIn(field);
   const isRequired = isNonNullType(field.type);
   return (parent, args, context) => {

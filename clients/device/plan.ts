@@ -22,7 +22,7 @@ import {
 } from 'graphql';
 import { withOwnMembers } from '../../resolvers/inherited-names.ts';
 import { type Info, isSkipped } from '../../resolvers/selection.ts';
-import { type Resolver, resolvers } from './bindings.ts';
+import { appFields, type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
 import { entryOf } from './keyed.ts';
 import { NotSyncedError, needsServer, plainError } from './results.ts';
@@ -104,6 +104,8 @@ export class Plan {
   readonly fields: readonly SelectedField[];
   /** Why the server must answer some of the fields that are planned so far. */
   readonly serverOnly: NotSyncedError[] = [];
+  /** Whether the app resolves one of the fields that are planned so far. */
+  hasAppFields = false;
   readonly #schema: GraphQLSchema;
   readonly #scope: Omit<Info, 'fieldNodes'>;
   /** The variables of types that only the server knows. */
@@ -229,6 +231,7 @@ export class Plan {
     const mayUseIndex = type.name !== 'Mutation' && this.#schema.extensions.hasTextIndex === true;
     const obstacle = obstacleToSearch(args.search, mayUseIndex);
     if (obstacle) throw needsServer(obstacle);
+    this.hasAppFields ||= appFields.has(field);
     return { type: field.type, args, resolve: resolvers.get(field) };
   }
 

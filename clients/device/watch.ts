@@ -63,8 +63,12 @@ export class Watch {
     return this.#memory.size;
   }
 
-  /** A subscription must begin with its whole state. A request with its own `urlOf` is a check, which nobody sees. */
+  /**
+   * A subscription must begin with its whole state. A request with its own `urlOf` is a check, which nobody sees.
+   * An app's resolver may have read more than documents, such as the clock, so it runs again for each new watch.
+   */
   get isReusable(): boolean {
+    if (this.#plan instanceof Plan && this.#plan.hasAppFields) return false;
     const isShownQuery = this.#selection.operation === 'query' && this.#request.urlOf === undefined;
     return isShownQuery && !this.lacksResolvers;
   }

@@ -178,6 +178,22 @@ it('V218: a mutation runs again if rows arrive together with it', () => {
   expect(visit(engine, operation('{ card(id: "c0") { votes } }'))).toEqual({ card: { votes: 6 } });
 });
 
+it.each(['{ cards { nodes { byline } } }', '{ titles }'])(
+  'V215: a return to %s runs the resolvers of the app again, which may have read the clock',
+  (query) => {
+    let day = 'Monday';
+    const dated = { ...resolvers, Card: { byline: () => day }, Query: { ...resolvers.Query, titles: () => [day] } };
+    const engine = new Engine(manifest, {}, dated).extend(engineExtension);
+    engine.update({ scopes: [whole('cards')], rows: [card(0)], operations: [] });
+    const request = operation(query);
+    expect(JSON.stringify(visit(engine, request))).toContain('Monday');
+
+    day = 'Tuesday';
+
+    expect(JSON.stringify(visit(engine, request))).toContain('Tuesday');
+  },
+);
+
 it('V215: a return asks for the URL of a file again, as the former one may be revoked', () => {
   const content = { sha256: '0'.repeat(64), size: 1, filename: 'a.png', contentType: 'image/png' };
   const id = idOf({ ...content, metadata: {} });
