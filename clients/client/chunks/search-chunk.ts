@@ -1,3 +1,3 @@
-/** Loads if a collection has a text index. Its code registers itself as it loads. */
+/** Loads if a collection has a text index. */
 export { wordCode } from '../../../replica/query/text/word-counts.ts';
 export * from './shared.ts';

@@ -5,7 +5,7 @@
 import { ignore } from '../../../common/ignore.ts';
 import { memoized } from '../../../common/memoized.ts';
 import type { MaybePromise } from '../../../replica/environment/turns.ts';
-import { hasWordFinder } from '../../../replica/query/text/word-finder.ts';
+import { hasWordFinder, registerWordFinder, type WordFinder } from '../../../replica/query/text/word-finder.ts';
 import type { Manifest, ManifestField, ManifestType } from '../../../resolvers/manifest.ts';
 import type { RequestError } from '../../connection/request-error.ts';
 import { anySignal, timeoutSignal, unlessAborted } from '../../connection/signals.ts';
@@ -74,7 +74,7 @@ export class OptionalParts implements FeatureParts {
       optional.numbers,
       (code) => new code.HeldNumbers(session, partOf(storage, session.user), device),
     );
-    this.#lateSearch = this.#partOf(optional.search, () => this.#renewEngine());
+    this.#lateSearch = this.#partOf(optional.search, ({ wordCode }) => this.#renewEngine(wordCode));
     session.store.awaitCode = () => this.#awaitSearch();
   }
 
@@ -125,11 +125,15 @@ export class OptionalParts implements FeatureParts {
     if (hasWordFinder() || this.#lateSearch.isWanted) return undefined;
     if (manifest === undefined || !hasTextIndex(manifest)) return undefined;
     const loading = unlessAborted(this.#options.optional.search.load(), timeoutSignal(searchWaitMilliseconds));
-    return loading.then(ignore, () => this.#lateSearch.want());
+    return loading.then(
+      ({ wordCode }) => registerWordFinder(wordCode),
+      () => this.#lateSearch.want(),
+    );
   }
 
-  async #renewEngine(): Promise<'renewed'> {
+  async #renewEngine(wordCode: WordFinder): Promise<'renewed'> {
     const { shown, store } = this.#session;
+    registerWordFinder(wordCode);
     shown.renewEngine();
     await store.load([]);
     return 'renewed';
