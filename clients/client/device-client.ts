@@ -221,7 +221,7 @@ export class DeviceClient {
     const client = await this.#user.get('latest');
     const inspect = async () => {
       const { session, queries } = await client.opened();
-      const diagnostics = await this.#parts.optional.diagnostics.load();
+      const { diagnostics } = await this.#parts.chunk.load();
       return await diagnostics.inspect(session, [...queries.watched]);
     };
     return await this.#parts.monitor.requireAnswer(inspect());

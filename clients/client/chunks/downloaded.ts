@@ -2,7 +2,6 @@
 import type { FetchChunks } from './optional-chunks.ts';
 
 export const downloadedChunks: FetchChunks = {
-  diagnostics: () => import('./diagnostics-chunk.ts'),
   files: () => import('./files-chunk.ts'),
   formerWrites: () => import('./former-writes-chunk.ts'),
   lost: () => import('./lost-chunk.ts'),

@@ -21,7 +21,6 @@ export function optionalChunksOf(fetches: FetchChunks): AllChunks {
   const loader = <Name extends ChunkName>(name: Name, purpose: string) =>
     new ChunkLoader<AllCode[Name]>(fetches[name], purpose);
   return {
-    diagnostics: loader('diagnostics', 'inspect'),
     files: loader('files', 'files'),
     formerWrites: loader('formerWrites', 'the unsent writes of an adapter'),
     lost: loader('lost', 'lost rows'),

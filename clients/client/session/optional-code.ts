@@ -5,12 +5,10 @@ import type { uploadFromMemory } from '../files/memory-uploads.ts';
 import type { SessionFiles } from '../files/session-files.ts';
 import type { LostList } from '../lost/lost-list.ts';
 import type { HeldNumbers } from '../mutations/held-numbers.ts';
-import type * as diagnostics from '../watches/diagnostics.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
 import type { MovesCode } from './second-chunk.ts';
 
 export interface OptionalCode {
-  readonly diagnostics: typeof diagnostics;
   readonly files: { readonly SessionFiles: typeof SessionFiles; readonly uploadFromMemory: typeof uploadFromMemory };
   readonly formerWrites: { readonly adoptReleased: typeof adoptReleased };
   readonly lost: { readonly LostList: typeof LostList };

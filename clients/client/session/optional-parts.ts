@@ -34,8 +34,10 @@ function isOfFiles(type: ManifestType): boolean {
   return 'is' in type && type.is === 'attachment';
 }
 
+/** A field of JSON can name a file too, and the app may add its first one offline. */
 function holdsFiles({ kind, of, fields = {} }: ManifestField): boolean {
-  return kind === 'attachment' || [...(of ? [of] : []), ...Object.values(fields)].some(holdsFiles);
+  if (kind === 'attachment' || kind === 'json') return true;
+  return [...(of ? [of] : []), ...Object.values(fields)].some(holdsFiles);
 }
 
 /** The app's own schema may show a collection's attachments as plain URLs, so the types alone do not tell. */
@@ -94,7 +96,7 @@ export class OptionalParts implements FeatureParts {
   follow(): void {
     const { store, shown } = this.#session;
     const manifest = store.copy.manifest?.manifest;
-    // A row can name a file in a field of JSON, of which the manifest shows nothing.
+    // A row may still name a file in a field that the definitions no longer have.
     if (!this.files.isWanted && shown.attachments.length > 0) this.files.want();
     if (manifest && hasFiles(manifest)) this.files.want();
     if (manifest?.reserves) this.numbers.want();

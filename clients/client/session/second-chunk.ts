@@ -33,6 +33,7 @@ import { reportUnsentOf } from '../users/ended-session.ts';
 import { HandBack } from '../users/hand-back.ts';
 import type { KeptValues } from '../values/kept-values.ts';
 import { ValueUpkeep } from '../values/value-upkeep.ts';
+import * as diagnostics from '../watches/diagnostics.ts';
 import { leaderSyncOf } from './leader-sync.ts';
 import type { Session } from './session.ts';
 import type { SessionPart } from './session-part.ts';
@@ -40,6 +41,8 @@ import type { SitePort } from './site-port.ts';
 
 export { Sockets } from '../../connection/sockets.ts';
 export { engineExtension } from '../../device/extension.ts';
+// React Native's bundler does not support `export * as`.
+export { diagnostics };
 
 export interface PartsOptions {
   readonly storage: DeviceStorage;

@@ -131,7 +131,7 @@ export class UserDevice {
         this.#options.changed();
       },
     });
-    const warnings = new Warnings(session, optional.diagnostics);
+    const warnings = new Warnings(session, chunk);
     const values: SessionValues = new SessionValues(session, storage, name, {
       mounted: this.queries.watched,
       unstorable: (request) => warnings.unstorable(request),

@@ -13,9 +13,9 @@ import type * as diagnostics from './diagnostics.ts';
 
 type Diagnostics = typeof diagnostics;
 
-/** The texts of the warnings are an optional chunk, because only a page in development needs them. */
+/** The texts of the warnings come with the second chunk, because a page does not need them at its start. */
 interface DiagnosticsLoader {
-  load(): Promise<Diagnostics>;
+  load(): Promise<{ readonly diagnostics: Diagnostics }>;
 }
 
 /** An app that puts values into the text of its queries has any number of queries, so their set needs a limit. */
@@ -76,7 +76,7 @@ export class Warnings {
     if (!this.#isOn || this.#subjects.has(subject) || this.#subjects.size >= mostWarnings) return;
     this.#subjects.add(subject);
     const loaded = await this.#chunk.load().catch(() => undefined);
-    const warning = loaded && (await check(loaded));
+    const warning = loaded && (await check(loaded.diagnostics));
     if (warning === undefined) this.#subjects.delete(subject);
     else console.warn(`Tideline: ${warning}`);
   }

@@ -13,7 +13,6 @@ const optionalCode = [
   /^clients\/client\/lost\/(lost-list|verdicts)/,
   /^clients\/client\/moves\/(kept-rows|recent-operations)/,
   /^clients\/client\/mutations\/(held-numbers|number-block)/,
-  /^clients\/client\/watches\/diagnostics/,
   /^replica\/query\/text\/(words|word-counts|folding)/,
   /^clients\/tanstack-db\/released-writes/,
 ];

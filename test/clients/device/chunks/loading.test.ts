@@ -1,7 +1,7 @@
 /** Which optional chunks a page downloads, and when. */
 import { expect, it } from 'vitest';
 import type { Result } from '../../../../clients/client/api/types.ts';
-import { attachment, list, sequence } from '../../../../definitions/language.ts';
+import { attachment, json, list, sequence } from '../../../../definitions/language.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { hashOf, photoOf } from '../files/crew.ts';
@@ -63,6 +63,26 @@ it('V200: a page has the code for files if its own schema hides the attachment f
   await app.openSynced();
 
   expect([...app.cached]).toEqual(['files']);
+});
+
+it('V200: a page adds its first file offline, if a field of JSON could name it', async () => {
+  await using world = await World.open();
+  const app = await openApp(world, notesWith({ body: json() }));
+  const { client } = await app.openSynced();
+  app.goOffline();
+
+  await client.files.add(photoOf(1_000));
+
+  expect(client.files.status.get().uploads).toHaveLength(1);
+});
+
+it('V200: a plain app that has synced can call inspect offline', async () => {
+  await using world = await World.open();
+  const app = await openApp(world);
+  const { client } = await app.openSynced();
+  app.goOffline();
+
+  expect(JSON.stringify(await client.inspect())).toContain('notes');
 });
 
 it('V200: a plain app queues a text offline that looks like the id of a file', async () => {
