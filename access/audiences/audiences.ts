@@ -25,6 +25,11 @@ const mostListed = 4_096;
 /** The audiences that are kept for one join. */
 const mostKept = 10_000;
 
+const lasting = new WeakMap<Crowd, Audiences>();
+
+/** To be called when a collection that the crowd's rules read is written, and when one of its viewers leaves. */
+export const forgetAudiences = (crowd: Crowd): void => void lasting.delete(crowd);
+
 /** The audiences of documents at one version. */
 export class Audiences {
   readonly reader: DocumentReader;
@@ -48,8 +53,9 @@ export class Audiences {
    * join between writes to other collections walk no reference twice. Only for the present version.
    */
   lastingFor(crowd: Crowd): Audiences {
-    crowd.audiences ??= new Audiences(this.reader, this.#grants);
-    return crowd.audiences;
+    const audiences = lasting.get(crowd) ?? new Audiences(this.reader, this.#grants);
+    lasting.set(crowd, audiences);
+    return audiences;
   }
 
   isAllSettled(collection: string): boolean {

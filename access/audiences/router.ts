@@ -10,7 +10,7 @@ import type { Rights } from '../rights.ts';
 import type { RuleFilter } from '../rule-filter.ts';
 import { sightRules } from '../sight.ts';
 import { shortHash, textOf } from '../text.ts';
-import { Audiences } from './audiences.ts';
+import { Audiences, forgetAudiences } from './audiences.ts';
 import { Grants } from './grants.ts';
 import { interestsOf, type Latecomer, route } from './routing.ts';
 import { type Transition, TurnedDocuments } from './turned-documents.ts';
@@ -66,7 +66,7 @@ export class Router implements Watcher {
     if (viewer.followers.size > 0) return;
     viewer.leave(this.#grants);
     this.#present = undefined;
-    viewer.crowd.audiences = undefined;
+    forgetAudiences(viewer.crowd);
     if (viewer.crowd.viewers.size === 0) this.#dissolve(viewer.crowd);
   }
 
@@ -93,7 +93,7 @@ export class Router implements Watcher {
   judge(touched: Touched | undefined): void {
     this.version += 1;
     this.#present = undefined;
-    for (const crowd of this.#crowdsReading(touched)) crowd.audiences = undefined;
+    for (const crowd of this.#crowdsReading(touched)) forgetAudiences(crowd);
     try {
       if (touched === undefined) this.#beginAgain();
       else this.#route(touched);

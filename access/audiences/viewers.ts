@@ -14,7 +14,6 @@ import { conditionsOf, isPlain, plainFilter, type RuleFilter, type SightRules } 
 import { fieldsReadBy } from '../rule-timeline.ts';
 import { sightRules } from '../sight.ts';
 import { shortHash, textOf } from '../text.ts';
-import type { Audiences } from './audiences.ts';
 import type { Grant, Grants } from './grants.ts';
 import { isGrant, type Term, termOf } from './terms.ts';
 
@@ -82,8 +81,6 @@ export class Crowd {
   readonly interests = new QueryIndex<Interest>();
   /** Each place of a claim stands for a collection. */
   readonly claims = new QueryIndex<Viewer>();
-  /** Those of the present version. The router drops them when a collection of `fields` is written. */
-  audiences: Audiences | undefined;
 
   constructor(name: string, form: SightForm) {
     this.name = name;
