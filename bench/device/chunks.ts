@@ -1,6 +1,6 @@
 /** Bundles a page with Vite and with esbuild, and tells which of its chunks a browser loads. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -24,7 +24,7 @@ export interface Chunk {
 }
 
 /** An app with IndexedDB, `autoSync` and one address. */
-export const pageOf = (entry: 'client.ts' | 'lazy.ts'): string => `
+export const pageOf = (entry: 'client.ts' | 'lazy.ts' | 'early.ts'): string => `
   import { createClient, indexedDbStorage } from ${JSON.stringify(join(root, 'clients/client', entry))};
   globalThis.client = createClient({ url: '/graphql', storage: indexedDbStorage('page'), autoSync: true });`;
 
@@ -54,6 +54,9 @@ export async function withEsbuild(page: string): Promise<readonly Chunk[]> {
   });
 }
 
+const html = '<!doctype html><link rel="icon" href="data:,"><script type="module" src="/page.js"></script>';
+const manifestPath = '.vite/manifest.json';
+
 interface ViteChunk {
   readonly file: string;
   readonly isEntry?: boolean;
@@ -62,27 +65,30 @@ interface ViteChunk {
   readonly dynamicImports?: readonly string[];
 }
 
-/** With the copy of Vite that Vitest brings, and its default settings. */
-export async function withVite(page: string): Promise<readonly Chunk[]> {
+/** Builds with the copy of Vite that Vitest brings, and its default settings. @returns the files by their paths */
+export async function builtByVite(page: string): Promise<ReadonlyMap<string, Buffer>> {
   const folder = mkdtempSync(join(tmpdir(), 'tideline-vite-'));
   try {
     const vite = dirname(createRequire(import.meta.url).resolve('vite/package.json'));
-    writeFileSync(join(folder, 'index.html'), '<script type="module" src="/page.js"></script>');
+    writeFileSync(join(folder, 'index.html'), html);
     writeFileSync(join(folder, 'page.js'), page);
     const options = { cwd: folder, env: { ...process.env, NODE_ENV: 'production' } };
     await promisify(execFile)(process.execPath, [join(vite, 'bin/vite.js'), 'build', '--manifest'], options);
-    return chunksOfVite(join(folder, 'dist'));
+    const assets = readdirSync(join(folder, 'dist/assets')).map((name) => `assets/${name}`);
+    const paths = ['index.html', manifestPath, ...assets];
+    return new Map(paths.map((path) => [path, readFileSync(join(folder, 'dist', path))]));
   } finally {
     rmSync(folder, { recursive: true });
   }
 }
 
-function chunksOfVite(output: string): readonly Chunk[] {
-  const manifest: Record<string, ViteChunk> = JSON.parse(readFileSync(join(output, '.vite/manifest.json'), 'utf8'));
+export async function withVite(page: string): Promise<readonly Chunk[]> {
+  const files = await builtByVite(page);
+  const manifest: Record<string, ViteChunk> = JSON.parse(String(files.get(manifestPath)));
   const filesOf = (keys: readonly string[] = []) => keys.map((key) => basename(manifest[key]?.file ?? key));
   return Object.values(manifest).map(({ file, isEntry = false, imports, dynamicImports }) => ({
     file: basename(file),
-    gzippedBytes: gzipSync(readFileSync(join(output, file))).length,
+    gzippedBytes: gzipSync(files.get(file) ?? '').length,
     isEntry,
     imports: filesOf(imports),
     dynamicImports: filesOf(dynamicImports),

@@ -120,7 +120,7 @@ it(
     await using redis = await startRedisWithLog();
     await using folder = await temporaryFolder();
     const shared = { ...(await settingsIn(folder.path)), REDIS_URL: `redis://127.0.0.1:${redis.port}` };
-    const settingsOf = (name: string) => ({ ...shared, REPLICA_ID: name, DATA_DIR: `${shared.DATA_DIR}-${name}` });
+    const settingsOf = (name: string) => ({ ...shared, REPLICA_ID: name, DATA_DIR: `${folder.path}/data-${name}` });
     // However slow the machine is, the burst goes on until somebody needs an index.
     using _ = vi.spyOn(Bursts.prototype, 'tick').mockReturnValue();
     using reads = watchReads();
