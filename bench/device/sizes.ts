@@ -8,7 +8,7 @@ import { type Chunk, firstChunks, gzippedBytesOf, pageOf, plainChunks, withEsbui
 const zeroFolder = join(import.meta.dirname, '../crowd/zero');
 const zeroPage = `import ${JSON.stringify(join(zeroFolder, 'app/device/smallest-page.ts'))};`;
 
-const method = `The page only creates a client: with \`tideline/client/lazy\`, IndexedDB, \`autoSync\` and one address. Each chunk is minified, and gzipped by itself.
+const method = `The page only creates a client: with \`tideline/client/early\`, IndexedDB, \`autoSync\` and one address. Each chunk is minified, and gzipped by itself.
 Before its first result, a page needs the chunks that its script imports statically. An app without files, search or encryption later loads all chunks
 but those of optional features, as \`test/clients/device/chunks/\` checks. Zero's page creates its client, and loads no further chunk. Vite has its default settings.`;
 
@@ -16,9 +16,9 @@ const kilobytesOf = (chunks: readonly Chunk[]) => gzippedBytesOf(chunks) / 1_000
 
 export async function measureSizes(): Promise<string[]> {
   const hasZero = existsSync(join(zeroFolder, 'node_modules'));
-  const rows = [['gzipped kB', '`tideline/client/lazy`', 'Zero 1.9', 'ratio']];
+  const rows = [['gzipped kB', '`tideline/client/early`', 'Zero 1.9', 'ratio']];
   for (const [name, bundle] of Object.entries({ Vite: withVite, esbuild: withEsbuild })) {
-    const chunks = await bundle(pageOf('lazy.ts'));
+    const chunks = await bundle(pageOf('early.ts'));
     const ofZero = hasZero ? kilobytesOf(firstChunks(await bundle(zeroPage))) : undefined;
     const rowOf = (title: string, ours: number) => [
       `${title}, by ${name}`,

@@ -1,4 +1,4 @@
-/** What both entries do in `createClient`. */
+/** What each entry does in `createClient`. */
 import { addressLimits } from '../../common/limits/addresses.ts';
 import type { Fetch } from '../connection/http.ts';
 import { badInput } from '../connection/request-error.ts';

@@ -1,4 +1,4 @@
-/** What `tideline/client` and `tideline/client/lazy` export besides `createClient`. */
+/** What each entry of the client exports besides `createClient`. */
 
 export { Connection } from '../connection/connection.ts';
 export { newKey as newId } from '../connection/random.ts';

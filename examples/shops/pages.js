@@ -5,7 +5,7 @@ export function addTill(routes, settings) {
   routes.set('GET /', file('till/index.html'));
   for (const name of ['style.css', 'till.js', 'client.js', 'resolvers.js', 'worker.js'])
     routes.set(`GET /${name}`, file(`till/${name}`));
-  // Your app imports 'tideline/client/lazy' through its bundler. This example has none, so it takes a bundled copy.
+  // Your app imports 'tideline/client/early' through its bundler. This example has none, so it takes a bundled copy.
   routes.set('GET /tideline-client.js', file('../../dist/clients/bundled/client.js'));
   routes.set('GET /settings.js', () => ({
     type: 'text/javascript',

@@ -53,7 +53,7 @@ export async function measureFirstScreens(options: Options): Promise<string[]> {
   const zero = { backend: await startZero(zeroServers, programs, options), site: zeroSite };
   const boards = times(1 + runs, (run) => boardAt(run, issues));
   const table = markdownTable([
-    [`${issues.toLocaleString('en-US')} issues`, '`tideline/client/lazy`', 'Zero 1.9', 'ratio'],
+    [`${issues.toLocaleString('en-US')} issues`, '`tideline/client/early`', 'Zero 1.9', 'ratio'],
     ...(await rowsOf('a board', boards, ours, zero)),
     ...(await rowsOf('500 chats', times(1 + runs, chatList), ours, zero)),
   ]);

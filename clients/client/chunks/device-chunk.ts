@@ -1,5 +1,5 @@
 /**
- * What lazy.ts downloads for the stored rows. A bundler groups modules by the chunks that reach them, and many small
+ * What early.ts downloads for the stored rows. A bundler groups modules by the chunks that reach them, and many small
  * files compress badly. So each chunk in this folder also exports something that reaches all of the chunks before it.
  */
 export { clientOf } from '../create-client.ts';

@@ -1,6 +1,6 @@
 /** The top of each page: its title, the state of the sync, and the changes that the server has refused. */
 import { ChevronLeft } from 'lucide-react';
-import type { ClientStatus, RefusedOperation } from 'tideline/client/lazy';
+import type { ClientStatus, RefusedOperation } from 'tideline/client/early';
 import { useSyncStatus } from 'tideline/react';
 import { Link } from 'wouter';
 import { client } from './client.ts';

@@ -2,7 +2,7 @@ import { InMemoryCache } from '@apollo/client';
 import { relayStylePagination } from '@apollo/client/utilities';
 import { initGraphQLTada } from 'gql.tada';
 import { createApolloClient } from 'tideline/apollo';
-import { createClient, indexedDbStorage } from 'tideline/client/lazy';
+import { createClient, indexedDbStorage } from 'tideline/client/early';
 import type { Collections } from '../data.ts';
 import type { introspection } from './introspection.d.ts';
 import { fieldWork, offline } from './offline.ts';

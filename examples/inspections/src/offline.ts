@@ -1,5 +1,5 @@
 /** All that the app says about offline work. A phone keeps what the app's queries read. */
-import type { ClientOptions } from 'tideline/client/lazy';
+import type { ClientOptions } from 'tideline/client/early';
 import type { Collections } from '../data.ts';
 import { resolvers } from '../resolvers.ts';
 

@@ -20,15 +20,15 @@ it('V98: the usual entry has no import(), which some builds refuse, and stays wi
   expect(gzippedBytesOf(chunks)).toBeLessThan(mostGzippedBytes.whole);
 });
 
-it('V190: with Vite, the lazy entry starts from one script, which stays within its size', async () => {
-  const first = firstChunks(await withVite(pageOf('lazy.ts')));
+it('V190: with Vite, the early entry starts from one script, which stays within its size', async () => {
+  const first = firstChunks(await withVite(pageOf('early.ts')));
 
   expect(first).toHaveLength(1);
   expect(gzippedBytesOf(first)).toBeLessThan(mostGzippedBytes.vite);
 });
 
-it('V190: with esbuild, the lazy entry starts without the engine and graphql-js, and stays within its size', async () => {
-  const chunks = await withEsbuild(pageOf('lazy.ts'));
+it('V190: with esbuild, the early entry starts without the engine and graphql-js, and stays within its size', async () => {
+  const chunks = await withEsbuild(pageOf('early.ts'));
 
   const all = chunks.flatMap(({ sources }) => sources);
   const first = firstChunks(chunks).flatMap(({ sources }) => sources);
@@ -38,8 +38,15 @@ it('V190: with esbuild, the lazy entry starts without the engine and graphql-js,
   expect(gzippedBytesOf(firstChunks(chunks))).toBeLessThan(mostGzippedBytes.esbuild);
 });
 
-it('V182: the lazy entry has all code for a list of addresses and for passes in one chunk, which no other chunk needs', async () => {
-  const chunks = await withEsbuild(pageOf('lazy.ts'));
+it('V98: the lazy entry starts with the engine, so that a top-level await of execute needs no later chunk', async () => {
+  const first = firstChunks(await withEsbuild(pageOf('lazy.ts'))).flatMap(({ sources }) => sources);
+
+  expect(first).toEqual(expect.arrayContaining(['clients/device/engine.ts', 'clients/outbox/outbox.ts']));
+  expect(first).not.toContain('clients/sync/sync-reader.ts');
+});
+
+it('V182: the early entry has all code for a list of addresses and for passes in one chunk, which no other chunk needs', async () => {
+  const chunks = await withEsbuild(pageOf('early.ts'));
 
   const isOfList = (source: string) => /^clients\/client\/(addresses|passes)\//.test(source);
   const holders = chunks.filter(({ sources }) => sources.some(isOfList)).map(({ file }) => file);

@@ -1,11 +1,11 @@
-/** `tideline/client/lazy` in a page whose chunks come late, or not at all. */
+/** `tideline/client/early` in a page whose chunks come late, or not at all. */
 import type { Client, ClientOptions } from '../../../clients/client/api/types.ts';
 import type { Random } from '../../simulation/random.ts';
 import { type Bundle, bundle } from './bundles.ts';
 
 /** Each attempt to load a chunk first awaits the global `download`. */
 export const bundleLazyClient = (): Promise<Bundle<{ createClient(options: ClientOptions): Client }>> =>
-  bundle('./clients/client/lazy.ts', ['session/chunk-loader.ts', 'this.#fetch()', 'download().then(this.#fetch)']);
+  bundle('./clients/client/early.ts', ['session/chunk-loader.ts', 'this.#fetch()', 'download().then(this.#fetch)']);
 
 const failure = 'Failed to fetch dynamically imported module';
 

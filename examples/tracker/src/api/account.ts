@@ -1,4 +1,4 @@
-import { Connection, clearStored } from 'tideline/client/lazy';
+import { Connection, clearStored } from 'tideline/client/early';
 import { useQuery } from 'urql';
 import { client } from './client.ts';
 import { graphql, type VariablesOf } from './graphql.ts';

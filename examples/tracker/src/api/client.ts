@@ -2,7 +2,7 @@
  * The browser stores what the page's queries read. Queries and mutations run on that copy, so they answer at once,
  * stay live and need no network. A write waits there until the server has it.
  */
-import { createClient, indexedDbStorage } from 'tideline/client/lazy';
+import { createClient, indexedDbStorage } from 'tideline/client/early';
 import { useSyncStatus } from 'tideline/react';
 import { tidelineExchange } from 'tideline/urql';
 import { Client } from 'urql';

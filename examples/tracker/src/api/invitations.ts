@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { newId } from 'tideline/client/lazy';
+import { newId } from 'tideline/client/early';
 import { useQuery } from 'urql';
 import { graphql } from './graphql.ts';
 import type { Role } from './members.ts';

@@ -1,7 +1,7 @@
 /** For what must not wait in the browser: signing in, invitations, files and undo. */
 import type { TadaDocumentNode } from 'gql.tada';
 import { print } from 'graphql';
-import { RequestError } from 'tideline/client/lazy';
+import { RequestError } from 'tideline/client/early';
 import { client, connection } from './client.ts';
 
 export const codeOf = (error: unknown) => (error instanceof RequestError ? error.code : undefined);

@@ -18,7 +18,7 @@ const optionalCode = [
 ];
 
 it('V200: with esbuild, the chunks of a plain app have no code of an optional feature', async () => {
-  const chunks = await withEsbuild(pageOf('lazy.ts'));
+  const chunks = await withEsbuild(pageOf('early.ts'));
 
   const all = chunks.flatMap(({ sources }) => sources);
   const plain = plainChunks(chunks).flatMap(({ sources }) => sources);
@@ -29,7 +29,7 @@ it('V200: with esbuild, the chunks of a plain app have no code of an optional fe
 });
 
 it('V200: with Vite, the chunks of a plain app stay within their size', async () => {
-  const plain = plainChunks(await withVite(pageOf('lazy.ts')));
+  const plain = plainChunks(await withVite(pageOf('early.ts')));
 
   expect(plain.map(({ file }) => file)).toContainEqual(expect.stringContaining('second-chunk'));
   expect(gzippedBytesOf(plain)).toBeLessThan(mostGzippedBytes.vite);

@@ -1,4 +1,4 @@
-/** A page of `tideline/client/lazy` before the chunk with the engine has loaded. */
+/** A page of `tideline/client/early` before the chunk with the engine has loaded. */
 import { parse } from 'graphql';
 import { expect, it } from 'vitest';
 import type { Client, ClientOptions, Result } from '../../../../clients/client/api/types.ts';

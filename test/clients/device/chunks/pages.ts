@@ -1,4 +1,4 @@
-/** Pages of `tideline/client/lazy` whose optional chunks come from a web server that a test controls. */
+/** Pages of `tideline/client/early` whose optional chunks come from a web server that a test controls. */
 import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import type { ChunkName } from '../../../../clients/client/chunks/optional-chunks.ts';
 import type { FieldDefinitions } from '../../../../definitions/definitions.ts';
@@ -9,7 +9,7 @@ import { bundle } from '../../../world/platform/bundles.ts';
 import type { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';
 
-const gated: ClientBundle = await bundle('./clients/client/lazy.ts', [
+const gated: ClientBundle = await bundle('./clients/client/early.ts', [
   'chunks/optional-chunks.ts',
   'fetches[name]',
   '() => download(name).then(fetches[name])',

@@ -1,5 +1,5 @@
 import { Button, TextInput } from '@mantine/core';
-import { newId } from 'tideline/client/lazy';
+import { newId } from 'tideline/client/early';
 import { useLocation } from 'wouter';
 import { createWorkspace } from '../../api/workspaces.ts';
 import { needsText, submitted } from '../common/form.ts';
