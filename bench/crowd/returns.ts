@@ -36,6 +36,8 @@ export interface Return {
 }
 
 export const restSeconds = 10;
+/** The pings of 10,000 sockets take a tenth of a core, so such a server is never quite idle. */
+const idleSeconds = 0.25;
 /** If this process opened all sockets in one turn, its own stall would count as the wait of the first writes. */
 export const socketsInTurn = 50;
 
@@ -86,9 +88,9 @@ async function measureReturn(plan: ReturnPlan, version: Version, workload: Retur
   await joined;
   const retries = members.reduce((sum, member) => sum + member.retries, 0);
 
-  await idle(site.server);
+  await idle(site.server, idleSeconds);
   const atRest = await underLoad(site, plan, () => sleep(1_000 * restSeconds));
-  await idle(site.server);
+  await idle(site.server, idleSeconds);
   const heapBytes = (await site.server.heapBytes()) - heapBefore;
   await site.leave(workload);
   return { workload, version, members: members.length, live, retries, during, atRest, heapBytes };
