@@ -57,6 +57,7 @@ const groupsIn = memoized((_: Crowd) => new Map<string, CopyGroup>());
 
 /** The scopes of colleagues share their filter, so its text is made once. */
 const nameOf = memoized((filter: Filter) => textOf([filter]));
+const nameWithoutFilter = textOf([undefined]);
 
 /** The copies of a crowd that have one filter. */
 class CopyGroup implements Interest {
@@ -242,7 +243,7 @@ export class LiveCopy implements Follower, Disposable {
 
   #groupIn(crowd: Crowd): CopyGroup {
     const { collection, filter } = this.#query;
-    const name = filter === undefined ? '[null]' : nameOf(filter);
+    const name = filter === undefined ? nameWithoutFilter : nameOf(filter);
     const known = groupsIn(crowd).get(name);
     if (known !== undefined) return known;
     const group = new CopyGroup(this.#router, crowd, name, filter);

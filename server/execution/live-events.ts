@@ -128,7 +128,8 @@ export class EventExecutor implements TopicExecutor {
   }
 
   get #frameName(): string {
-    return frameNameOf(this.#executed.request.variables, this.#executed.hasToken);
+    const { operation, request, hasToken } = this.#executed;
+    return frameNameOf(operation, request.variables, hasToken);
   }
 
   #filled(frame: Frame, event: SyncEvent): Payload {

@@ -109,13 +109,20 @@ export class Mutations {
   }
 
   #attempt(mutation: Mutation): Promise<Result> {
-    const { operation, request, earlier, patience } = mutation;
+    const { operation, request, earlier } = mutation;
     const { replica } = this.#options;
     // A27. Its idempotency key stays unused.
     if (isDryRun(request)) return this.#runIn(replica.begin(earlier), mutation);
     const key = idempotencyKeyOf(request);
     if (key !== undefined) return this.#runOnce(key, mutation);
     if (!operation.repetition.isPlanned || isFromDevice(request)) return this.#runIn(replica.begin(earlier), mutation);
+    return this.#runByPlan(mutation);
+  }
+
+  /** Leaves the mutation to graphql-js if its plan fails. */
+  #runByPlan(mutation: Mutation): Promise<Result> {
+    const { operation, request, earlier, patience } = mutation;
+    const { replica } = this.#options;
     const transaction = replica.begin(earlier);
     const context = this.#runner.contextOf(request, transaction.reader, transaction);
     patience.begin(transaction.reader);
@@ -130,7 +137,9 @@ export class Mutations {
   }
 
   #attemptAfter(indexed: Promise<void>, mutation: Mutation): Promise<Result> {
-    return indexed.then(() => this.#runner.metered(mutation.request, () => this.#attempt(mutation)));
+    const { request } = mutation;
+    request.touched?.clear();
+    return indexed.then(() => this.#runner.metered(request, () => this.#attempt(mutation)));
   }
 
   async #runOnce(key: IdempotencyKey, mutation: Mutation): Promise<Result> {

@@ -42,11 +42,15 @@ const mostFrames = 8;
 /** By `frameNameOf`. */
 export const framesOf = memoized((_: Operation) => new LRUCache<string, Frame>({ max: mostFrames }));
 
-/** No field of an event has arguments, so only the conditions of `@skip` and `@include` shape its frame. */
-export function frameNameOf(variables: Variables, hasToken: boolean): string {
-  const conditions = Object.entries(variables ?? {}).filter(
-    ([, value]) => typeof value === 'boolean' || value === null,
-  );
+/**
+ * No field of an event has arguments, so only the conditions of `@skip` and `@include` shape its frame. The name
+ * outlives the request, so it leaves out undeclared variables, of which a client may send any number.
+ */
+export function frameNameOf({ definition }: Operation, variables: Variables, hasToken: boolean): string {
+  const conditions = (definition.variableDefinitions ?? []).map(({ variable }) => {
+    const value = variables?.[variable.name.value];
+    return typeof value === 'boolean' || value === null ? value : 'other';
+  });
   return JSON.stringify([hasToken, conditions]);
 }
 

@@ -27,6 +27,14 @@ export class TouchedDocuments {
     else ids.add(id);
   }
 
+  /** Forgets a run that was abandoned. The next one gives its new documents other ids. */
+  clear(): void {
+    this.#ids?.clear();
+    this.#listed = 0;
+    this.#more = 0;
+    this.#refusal = undefined;
+  }
+
   refused(refusal: Refusal): void {
     this.#refusal = refusal;
   }

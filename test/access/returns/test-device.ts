@@ -29,12 +29,14 @@ export class TestDevice {
   changes: ScopeChange[] = [];
   readonly scopes: readonly Scope[];
   readonly #asking: Asking;
+  readonly #moreVariables: object;
   readonly #held = new Map<string, Held>();
   #isWhole = false;
   #open: { readonly reader: TestReader; readonly subscription: Subscription } | undefined;
 
-  constructor(asking: Asking, scopes: readonly Scope[]) {
+  constructor(asking: Asking, scopes: readonly Scope[], moreVariables = {}) {
     this.#asking = asking;
+    this.#moreVariables = moreVariables;
     this.scopes = scopes;
     this.forget();
   }
@@ -57,7 +59,8 @@ export class TestDevice {
     if (this.#open) return;
     const reader = new TestReader({ unsentBytes: 1 });
     const scopes = this.scopes.map((scope) => ({ ...scope, after: this.#held.get(scope.key)?.after }));
-    const subscription = await this.#asking.open(modeDocument, { mode: 'LOAD_LIVE', scopes, isShown: false }, reader);
+    const variables = { ...this.#moreVariables, mode: 'LOAD_LIVE', scopes, isShown: false };
+    const subscription = await this.#asking.open(modeDocument, variables, reader);
     if (!(subscription instanceof Subscription)) throw new Error(JSON.stringify(subscription));
     this.#open = { reader, subscription };
     this.#isWhole = false;

@@ -146,6 +146,19 @@ it('V229: a return and its small events execute nothing', async () => {
   expect(executions).not.toHaveBeenCalled();
 });
 
+it('V229: a variable that the operation does not declare makes the server keep no further frame', async () => {
+  await openTeam();
+  const colleague = there(devices[0], 'device');
+  await colleague.sync();
+  const device = new TestDevice(api.as(person('ann')), colleague.scopes, { undeclared: true });
+  devices.push(device);
+  const executions = vi.spyOn(Runner.prototype, 'execute');
+
+  await device.sync();
+
+  expect(executions).not.toHaveBeenCalled();
+});
+
 const users = ['ann', 'bob', 'cy', 'di'];
 
 /** `budget` is masked for all but editors, and `note` for all but the owner. */

@@ -1,5 +1,7 @@
 /** Each kind of reader meets indexes that a burst has deferred. It gets the usual answer, and reads about as little. */
 
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Bursts } from '../../../replica/sync/bursts.ts';
 import { admin, user, watch } from '../../access/closed-site.ts';
@@ -10,12 +12,13 @@ import { fill, large, settingsIn, size, watchReads } from './tracker.ts';
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 let server: EmbeddedServer;
+const auditLog = () => join(folder.path, 'audit.log');
 
 beforeAll(async () => {
   // The end of the burst that fills the tracker would end a test's deferral, too.
   vi.spyOn(Bursts.prototype, 'add').mockReturnValue();
   folder = await temporaryFolder();
-  server = await openServer(await settingsIn(folder.path));
+  server = await openServer({ ...(await settingsIn(folder.path)), AUDIT_LOG: auditLog() });
   await fill(server);
 }, 60_000);
 
@@ -201,4 +204,17 @@ describe('Q103: a write waits for the indexes of its checks', () => {
     expect(reads.records).toBeLessThan(few);
     expect(await ask('admin', '{ team(id: "t0") { name } }')).toEqual({ team: { name: '1' } });
   });
+});
+
+it('Q103: the audit log names no document that only the abandoned run has created', async () => {
+  using reads = await deferred(['issues']);
+
+  const mutation = `mutation { upsertTeam(team: { name: "new" }) { __typename } noteCount(${byCode}) { name } }`;
+  expect(await ask('admin', mutation)).toMatchObject({ noteCount: { name: '1' } });
+
+  expect(reads.awaited).toEqual(['issues']);
+  const lines = (await readFile(auditLog(), 'utf8')).trim().split('\n');
+  const [created, ...others] = JSON.parse(lines.at(-1) ?? '').documents.teams;
+  expect(others).toEqual(['t0']);
+  expect(await ask('admin', `{ team(id: "${created}") { name } }`)).toEqual({ team: { name: 'new' } });
 });
