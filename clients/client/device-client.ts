@@ -80,6 +80,7 @@ export class DeviceClient {
       catchUp: async (signal) => await (await this.#user.client?.opening)?.session.resume(signal),
     });
     const gate = new StorageGate(storage, monitor);
+    // This call throws for a wrong option, which the engine's code would notice only after its download.
     resolvedFieldsOf(given.resolvers);
     this.#gate = gate;
     this.#cookieUser = given.accessToken ? undefined : new CookieUser(gate, monitor);
@@ -261,9 +262,10 @@ export class DeviceClient {
     // An app asks its user before it deletes unsent mutations. The status cannot count those that it could not read.
     const isUnread = !this.#user.isClosing && this.#user.client?.device === undefined;
     if (isUnread && this.#parts.monitor.state.get().kind === 'hanging') throw mayHaveUnsent();
-    // Only a session can stop the other tabs, which would otherwise go on writing to the store.
-    if (this.#code.error) throw this.#code.error;
-    const code = this.#code.require();
+    // An open client needs the engine to stop the other tabs, which would otherwise go on writing to the store.
+    const needsCode = !this.#user.isClosing;
+    if (needsCode && this.#code.error) throw this.#code.error;
+    const code = needsCode ? this.#code.require() : undefined;
     const { closed, stored } = this.#close(true);
     for (const listener of this.#clearListeners.splice(0)) guarded(listener);
     const clear = async () => {

@@ -219,8 +219,8 @@ function searchIn(filter: Filter | undefined): Path | undefined {
 }
 
 function follow(follower: Follower, { before, after }: Change, isMatch: Predicate = always): void {
-  const removed = before && isMatch(before) && before;
-  const added = after && isMatch(after) && after;
+  const removed = before && isMatch(before) ? before : undefined;
+  const added = after && isMatch(after) ? after : undefined;
   if (removed && added && follower.replace?.(removed, added)) return;
   if (removed) follower.remove(removed);
   if (added) follower.add(added);

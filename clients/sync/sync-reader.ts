@@ -266,7 +266,7 @@ export class SyncReader {
     }
     let isFirst = true;
     const take = async (event: SyncEvent) => {
-      // The next event waits for the commits under way, so the storage never falls far behind the line.
+      // The next event waits for the commits under way, so the storage never falls far behind the network.
       const stored = this.#storing.settled();
       status.set({ error: undefined });
       try {

@@ -45,15 +45,14 @@ export interface EarlyAnswersOptions {
 type Read = Omit<EarlyAnswer, 'result'>;
 
 /** Copies data without the identities. A leaf may hold any JSON, which is copied whole. */
-function withoutIdentities(value: unknown, objectKeys: ReadonlySet<string>): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map((item) => withoutIdentities(item, objectKeys));
-  const copyOf = (key: string, member: unknown) => {
-    if (typeof member !== 'object') return member;
-    return objectKeys.has(key) ? withoutIdentities(member, objectKeys) : JSON.parse(JSON.stringify(member));
+function withoutIdentities(data: object, objectKeys: ReadonlySet<string>): Record<string, unknown> {
+  const copyOf = (value: unknown, isLeaf: boolean): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    if (isLeaf) return JSON.parse(JSON.stringify(value));
+    return Array.isArray(value) ? value.map((item) => copyOf(item, false)) : withoutIdentities(value, objectKeys);
   };
-  const members = Object.entries(value).filter(([key]) => key !== identityKey);
-  return Object.fromEntries(members.map(([key, member]) => [key, copyOf(key, member)]));
+  const members = Object.entries(data).filter(([key]) => key !== identityKey);
+  return Object.fromEntries(members.map(([key, member]) => [key, copyOf(member, !objectKeys.has(key))]));
 }
 
 export class EarlyAnswers {
@@ -97,16 +96,18 @@ export class EarlyAnswers {
   /** @returns undefined if the device must answer */
   async answer(operation: Operation): Promise<EarlyAnswer | undefined> {
     const query = operation.early;
-    if (query === undefined || (this.#mutations > 0 && !(await this.#lacksCode()))) return undefined;
-    if (!(await this.#isNewUser) && !(await this.#lacksCode())) return undefined;
+    if (query === undefined) return undefined;
+    const prefersDevice = this.#mutations > 0 || !(await this.#isNewUser);
+    if (prefersDevice && (await this.#getsCode())) return undefined;
     const served = await this.#ask(query);
+    if (served === undefined) return undefined;
     // A watch treats each kind of refusal in its own way, so a refusal is left to the engine if that comes.
-    if (served === undefined || (!served.data && !(await this.#lacksCode()))) return undefined;
+    if (!served.data && (await this.#getsCode())) return undefined;
     if (!(await this.#hasNothingUnsent())) return undefined;
     if (!served.data) return { operation, served, result: served };
     if (this.#device) this.#device({ operation, served });
     else this.#keep(JSON.stringify(query.body), { operation, served });
-    return { operation, served, result: { ...served, data: Object(withoutIdentities(served.data, query.objectKeys)) } };
+    return { operation, served, result: { ...served, data: withoutIdentities(served.data, query.objectKeys) } };
   }
 
   /** Tells the device what the app has read so far, and of each answer that is still on its way (V193). */
@@ -116,11 +117,11 @@ export class EarlyAnswers {
     this.#reads.clear();
   }
 
-  /** Waits for the first attempt to load the code. */
-  async #lacksCode(): Promise<boolean> {
+  /** Waits for the first attempt to load the engine's code. @returns false if it has failed */
+  async #getsCode(): Promise<boolean> {
     const { code } = this.#options;
     await code.get().catch(ignore);
-    return code.error !== undefined;
+    return code.error === undefined;
   }
 
   /** A mutation that was made without a token may be this user's, so those count too. */

@@ -1,6 +1,6 @@
 /**
  * At the first start in a browser, the first queries leave before the storage is open, and briefly have the network to
- * themselves. A download fills the queue of a slow line, and each round trip would wait behind it (V192).
+ * themselves. A download saturates a slow network, and each round trip would wait behind it (V192).
  */
 import { ignore } from '../../../common/ignore.ts';
 import { localItems, setLocalItem } from '../../storage/local-items.ts';
@@ -8,7 +8,7 @@ import { localItems, setLocalItem } from '../../storage/local-items.ts';
 /** It is only a hint, which needs no wait for the storage. It never decides whether an answer shows. */
 const mark = 'tideline visited';
 
-/** So long after the module has loaded, downloads wait for a first query, and for the answers to the queries. */
+/** The longest waits of the downloads, from the module's load on: for a first query, and for the queries' answers. */
 const milliseconds = { untilQuery: 100, untilAnswers: 1_500 };
 
 export class FirstVisit {

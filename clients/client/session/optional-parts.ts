@@ -9,6 +9,7 @@ import { hasWordFinder, registerWordFinder, type WordFinder } from '../../../rep
 import type { Manifest, ManifestField, ManifestType } from '../../../resolvers/manifest.ts';
 import type { RequestError } from '../../connection/request-error.ts';
 import { anySignal, timeoutSignal, unlessAborted } from '../../connection/signals.ts';
+import { uncounted } from '../../connection/status.ts';
 import { hasTextIndex } from '../../device/searches.ts';
 import { entryPrefix, filesChannelOf } from '../../files/file-entries.ts';
 import { joinTabs } from '../../storage/tabs.ts';
@@ -144,7 +145,7 @@ export class OptionalParts implements FeatureParts {
   #partOf<Code, Part>(chunk: ChunkLoader<Code>, open: (code: Code) => MaybePromise<Part>): SessionPart<Part> {
     const status = this.#session.status.part();
     const load = async () => {
-      const timer = setTimeout(() => status.set({ loading: { loaded: 0 } }), slowMilliseconds);
+      const timer = setTimeout(() => status.set({ loading: uncounted }), slowMilliseconds);
       const report = (error: RequestError | undefined) => {
         clearTimeout(timer);
         status.set({ loading: undefined, error });

@@ -59,11 +59,6 @@ export class UserDevice {
     this.opening = options.after.then(() => whileDialing(link, this.#open()));
   }
 
-  /** Resolves once operations can run: on the device, or without it while the storage hangs. */
-  async usable(): Promise<void> {
-    if (this.device === undefined) await this.#parts.monitor.unlessHanging(this.opening);
-  }
-
   /** Takes the session out of the client's status at once, although it may take a while to close. */
   leave(): void {
     this.#phase = 'leaving';

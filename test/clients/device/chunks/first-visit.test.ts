@@ -5,6 +5,7 @@ import type { Client, ClientOptions, Result } from '../../../../clients/client/a
 import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { collection, defineCollections, json, signedIn, string } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import { openApp as openCookieApp } from '../../../together/cookies/app.ts';
 import { bundleLazyClient } from '../../../world/platform/downloads.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
@@ -249,6 +250,44 @@ it('V191: an answer for a user who has left does not show', async () => {
   await world.pass(5_000);
 
   expect(JSON.stringify([results, await Promise.race([answer, world.pass(1)])])).not.toContain('tea');
+});
+
+it('V191: with cookies, each user gets and stores only their own answers', async () => {
+  await using world = await World.open();
+  const { sessions, server } = await openCookieApp(world);
+  const device = await world.openDevice({ name: 'browser', server });
+  const chunks = { areLate: true };
+  const download = () => world.until(() => !chunks.areLate);
+  const texts = '{ notes { nodes { text } } }';
+  const noteOf = (name: string) => ({ notes: { nodes: [{ text: `of ${name}` }] } });
+  const storeOf = async (name: string) => JSON.stringify([...(await device.storage.read(`1 "subject ${name}" `))]);
+  device.cookie = sessions.signIn('ann');
+  const { client } = device.openTab({ autoSync: true, accessToken: undefined }, (page) => lazy({ ...page, download }));
+  expect((await world.within(1_000, client.execute(texts))).data).toEqual(noteOf('ann'));
+
+  device.cookie = sessions.signIn('bob');
+  const results = resultsOf(client, texts);
+  await world.pass(5_000);
+  expect(screensOf(results)).toEqual([['server', noteOf('bob')]]);
+
+  chunks.areLate = false;
+  await world.pass(10_000);
+  expect(results.at(-1)).toMatchObject({ data: noteOf('bob'), extensions: { source: 'device' } });
+  expect(await storeOf('bob')).toContain('of bob');
+  expect(await storeOf('bob')).not.toContain('of ann');
+  expect(await storeOf('ann')).not.toContain('of bob');
+});
+
+it('V190: clear deletes the data of a client that was closed before its engine came', async () => {
+  await using world = await World.open();
+  const { device, open, visit } = await openApp(world);
+  await visit('mine');
+  const { client } = open('late');
+  await world.within(1_000, client.close());
+
+  await world.within(1_000, client.clear());
+
+  expect([...(await device.storage.read('1 "subject ann" ')).keys()]).toEqual([]);
 });
 
 it('V193: autoSync keeps what an early query has read', async () => {

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Result } from '../../../../clients/client/api/types.ts';
 import { attachment, json, list, sequence } from '../../../../definitions/language.ts';
+import { Random } from '../../../simulation/random.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { hashOf, photoOf } from '../files/crew.ts';
@@ -11,6 +12,8 @@ const withFiles = () => notesWith({ image: attachment() });
 const rename = 'mutation ($title: String) { updateNote(id: "one", set: { title: $title }) { __typename } }';
 const attach = 'mutation ($image: ID) { updateNote(id: "one", set: { image: $image }) { __typename } }';
 const stored = '{ note(id: "one") { title image { size } } }';
+/** A text that compresses badly, so that its row takes time to load. */
+const noiseOf = (seed: number) => Buffer.from(new Random(seed).bytes(5_000)).toString('base64');
 const failureFor = (purpose: string) => ({
   code: 'NOT_SYNCED',
   message: expect.stringContaining(`could not load its code for ${purpose}`),
@@ -259,5 +262,25 @@ it('V200: a download that hangs does not keep a client from closing', async () =
 
   expect(await world.within(5_000, synced)).toContain('closed');
   expect(await asAdmin(app.server, titles)).toEqual({ notes: { nodes: [{ title: 'mine' }] } });
+  app.downloads.state = 'served';
+});
+
+it('V200: a slow download leaves the total of a load in the status', async () => {
+  await using world = await World.open();
+  const app = await openApp(world, withFiles());
+  for (let count = 0; count < 40; count += 1)
+    await upsert(app.server, 'notes', { _id: `n${count}`, title: noiseOf(count) });
+  app.downloads.state = 'late';
+  app.device.line.limit(20_000);
+  const { client } = app.openTab(allNotes);
+  const totals = new Set<number | undefined>();
+  client.status.subscribe(() => {
+    const { loading } = client.status.get();
+    if (loading?.loaded) totals.add(loading.total);
+  });
+
+  await world.pass(60_000);
+
+  expect([...totals]).toEqual([41]);
   app.downloads.state = 'served';
 });

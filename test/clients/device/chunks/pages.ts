@@ -25,8 +25,8 @@ export const notesWith = (
 
 export const titles = '{ notes { nodes { title } } }';
 
-/** The browser caches each chunk that it has downloaded. */
-export async function openApp(world: World, collections = notesWith()) {
+/** The browser caches each chunk that it has downloaded. @param moreGlobals must have the same names in a test file */
+export async function openApp(world: World, collections = notesWith(), moreGlobals: object = {}) {
   const site = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret } });
   const server = site.at(0);
   await upsert(server, 'notes', { _id: 'one', title: 'green tea' });
@@ -40,7 +40,7 @@ export async function openApp(world: World, collections = notesWith()) {
     cached.add(name);
   };
   const openTab = (options: Partial<ClientOptions> = {}) =>
-    device.openTab({ autoSync: true, ...options }, (globals) => gated({ ...globals, download }));
+    device.openTab({ autoSync: true, ...options }, (globals) => gated({ ...globals, ...moreGlobals, download }));
   return {
     site,
     server,
