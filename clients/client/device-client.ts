@@ -10,6 +10,7 @@ import { isSomebody, type User } from '../connection/users.ts';
 import type { UserFiles } from '../files/user-files.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
+import { forgetVisit } from '../storage/visit-mark.ts';
 import type { Inspection } from './api/inspection.ts';
 import { type EarlyQuery, type Operation, operationOf } from './api/operations.ts';
 import type { ClientRequest } from './api/requests.ts';
@@ -273,6 +274,7 @@ export class DeviceClient {
       await this.#gate.unlock();
       const user = this.#user.client?.user;
       if (user !== undefined) await clearUser(this.#gate, user);
+      forgetVisit();
       await this.#gate.close();
     };
     await this.#parts.monitor.requireAnswer(clear());

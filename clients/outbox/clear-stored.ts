@@ -1,6 +1,7 @@
 import { deleteDB } from 'idb';
 import { databaseNames, fullNameOf } from '../storage/database.ts';
 import { clearSharedMarks } from '../storage/shared-mark.ts';
+import { forgetVisit } from '../storage/visit-mark.ts';
 import { storeLastUser } from './last-user.ts';
 import { clearParked } from './parked-writes.ts';
 import { forgetNotes } from './released-notes.ts';
@@ -15,6 +16,7 @@ export async function clearStored(offline: string): Promise<void> {
   forgetNotes(isNamed);
   clearParked(offline);
   storeLastUser(offline, undefined);
+  forgetVisit();
   const own = (await databaseNames()).filter((name) => name === offline || isNamed(placeOf(name)));
   await Promise.all(own.map((name) => deleteDB(fullNameOf(name))));
   clearSharedMarks(isNamed);

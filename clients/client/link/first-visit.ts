@@ -3,10 +3,7 @@
  * themselves. A download saturates a slow network, and each round trip would wait behind it (V192).
  */
 import { ignore } from '../../../common/ignore.ts';
-import { localItems, setLocalItem } from '../../storage/local-items.ts';
-
-/** It is only a hint, which needs no wait for the storage. It never decides whether an answer shows. */
-const mark = 'tideline visited';
+import { markFirstVisit } from '../../storage/visit-mark.ts';
 
 /** The longest waits of the downloads, from the module's load on: for a first query, and for the queries' answers. */
 const milliseconds = { untilQuery: 100, untilAnswers: 1_500 };
@@ -19,8 +16,7 @@ export class FirstVisit {
 
   /** @returns undefined after the first call in this browser, and without `localStorage` */
   static begin(): FirstVisit | undefined {
-    const isFirst = localItems(mark).length === 0 && setLocalItem(mark, {});
-    return isFirst ? new FirstVisit() : undefined;
+    return markFirstVisit() ? new FirstVisit() : undefined;
   }
 
   private constructor() {
