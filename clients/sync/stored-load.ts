@@ -5,7 +5,7 @@
 import { newKey } from '../connection/random.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import type { SyncState } from './state.ts';
-import { bySummary, hasPieces, type Pieces, type Track, withPiece } from './track.ts';
+import { bySummary, type Pieces, type Track, withPiece } from './track.ts';
 
 const stateKey = 'load state';
 const pieceKey = (scope: string, number: number) => `load rows ${scope} ${number} `;
@@ -54,16 +54,9 @@ export class StoredLoad {
     }
   }
 
-  /** Whether the storage has pieces of a scope that no longer waits for any. */
-  hasOutdatedPieces({ tracks }: SyncState): boolean {
-    const begunKeys = new Set(tracks.filter(hasPieces).map(({ scope }) => scope.key));
-    if (begunKeys.size === 0) return this.#version !== undefined;
-    return [...this.#stored.keys()].some((key) => !begunKeys.has(key));
-  }
-
-  /** Stores the unfinished load, and deletes its outdated pieces. Await each call before the next. */
+  /** Makes the storage have just the pieces of a state. Await each call before the next. */
   async write({ tracks, whole }: SyncState): Promise<void> {
-    const begun = tracks.filter(hasPieces);
+    const begun = tracks.filter(({ pieces }) => pieces !== undefined);
     const isStored = () =>
       (this.#version === undefined) === (begun.length === 0) &&
       this.#stored.size === begun.length &&

@@ -30,7 +30,7 @@ import type { StoredLoad } from './stored-load.ts';
 import { withRemovedIds } from './summaries.ts';
 import { type Attempt, inputOf, requestOf, type Way } from './sync-request.ts';
 import { type AskedSync, runSync } from './sync-run.ts';
-import { changesIn, hasPieces } from './track.ts';
+import { changesIn } from './track.ts';
 import * as transitions from './transitions.ts';
 
 /** V3. @see Inclusions */
@@ -79,12 +79,6 @@ type Transition = (state: SyncState) => SyncState;
 /** After a final error. A deploy may mend its cause. */
 const retryMilliseconds = 30_000;
 
-/**
- * Pieces are stored only to survive a reload, and are deleted when their load ends. So they gather for this long: a
- * quick load stores its rows only once, and a reload loses little.
- */
-const gatheringMilliseconds = 500;
-
 export class SyncReader {
   readonly status: Status;
   /** How often the main subscription has been asked for. */
@@ -100,7 +94,6 @@ export class SyncReader {
   #amendable: Attempt | undefined;
   /** Batches and pieces are stored in the order of their arrival. */
   readonly #storing = new Lock();
-  #isGathering = false;
   /** A load lasts until its rows show. */
   #showing: SyncStatus['loading'];
   #hurry = new AbortController();
@@ -171,7 +164,7 @@ export class SyncReader {
     this.#hurry = new AbortController();
   }
 
-  /** Resolves once the storage has the batches so far, and no outdated pieces. */
+  /** Resolves once the storage has the pieces so far, and no others. */
   async settled(): Promise<void> {
     await this.#storing.settled();
   }
@@ -190,25 +183,11 @@ export class SyncReader {
     this.#state = transition(former);
     if (this.#state.run !== former.run) inclusions.lost();
     const state = this.#state;
-    void this.#storing.run(() => (storedLoad.hasOutdatedPieces(state) ? this.#storePieces(state) : undefined));
-    if (state.tracks.some(hasPieces)) void this.#gatherPieces();
+    const isLatest = () => state === this.#state && !this.#closed.signal.aborted;
+    void this.#storing.run(() => (isLatest() ? storedLoad.write(state) : undefined));
     this.#runJust(runsOf(state));
     void this.#amend();
     this.#report();
-  }
-
-  async #gatherPieces(): Promise<void> {
-    if (this.#isGathering) return;
-    this.#isGathering = true;
-    await this.#storing.settled();
-    await sleep(performance.now() + gatheringMilliseconds, this.#closed.signal);
-    this.#isGathering = false;
-    const state = this.#state;
-    await this.#storing.run(() => this.#storePieces(state));
-  }
-
-  async #storePieces(state: SyncState): Promise<void> {
-    if (!this.#closed.signal.aborted) await this.#options.storedLoad.write(state);
   }
 
   #runJust(runs: readonly number[]): void {
@@ -266,7 +245,7 @@ export class SyncReader {
     }
     let isFirst = true;
     const take = async (event: SyncEvent) => {
-      // The next event waits for the commits under way, so the storage never falls far behind the network.
+      // The last event may be stored while this event is taken, but no earlier event.
       const stored = this.#storing.settled();
       status.set({ error: undefined });
       try {

@@ -58,8 +58,6 @@ export const withPiece = (earlier: Pieces | undefined, change: ScopeChange): Pie
   count: (earlier?.count ?? 0) + 1,
 });
 
-export const hasPieces = ({ pieces }: Track): boolean => pieces !== undefined;
-
 /** Oldest first. */
 export function changesIn(pieces: Pieces | undefined): readonly ScopeChange[] {
   const changes: ScopeChange[] = [];

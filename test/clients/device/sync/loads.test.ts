@@ -1,6 +1,5 @@
 /** A first load on slow lines, and through reloads. */
 import { beforeEach, expect, it } from 'vitest';
-import type { Entries } from '../../../../clients/storage/storage.ts';
 import { openWorld } from '../../../world/present.ts';
 import { gzippedBytes, idOf, issues, loaded, openWorkspaces, scopeKinds, workspaces } from './workspaces.ts';
 
@@ -43,25 +42,6 @@ it('is compressed, and tells its progress and then its time', async () => {
   expect(steps.length).toBeGreaterThan(20);
   expect(seen[0]?.lastSyncedAt).toBeUndefined();
   expect(client.status.get()).toMatchObject({ loading: undefined, lastSyncedAt: expect.closeTo(Date.now(), -3) });
-});
-
-it('V35: a quick load stores its rows once, in a few commits', async () => {
-  const { device, openTab, expectInSync } = await openWorkspaces(rows);
-  const { storage } = device;
-  const commits: string[][] = [];
-  const counted = (entries: Entries) => {
-    commits.push([...entries.keys()]);
-    return entries;
-  };
-  device.storage = {
-    ...storage,
-    update: (keys, change, options) => storage.update(keys, (found) => counted(change(found)), options),
-  };
-
-  await expectInSync(openTab(issues).client, rows);
-
-  expect(commits.flat().filter((key) => key.includes(' load '))).toEqual([]);
-  expect(commits.length).toBeLessThan(10);
 });
 
 it.each(['leave', 'kill', 'freeze'] as const)(
