@@ -67,6 +67,7 @@ export class DeviceClient {
   readonly #watches = new AppWatches();
   readonly #code: DeviceCode<deviceChunk.DeviceLayer>;
   readonly #firstVisit: FirstVisit | undefined;
+  readonly #endFirstVisit: () => void;
   readonly #clearListeners: (() => void)[] = [];
   /** `closed` resolves even if the storage hangs, and `stored` only once it has answered. */
   #closing: { readonly closed: Promise<void>; readonly stored: Promise<void> } | undefined;
@@ -109,6 +110,7 @@ export class DeviceClient {
     this.#code = new DeviceCode(given.deviceChunk, ({ DeviceLayer }) => new DeviceLayer(this.#parts, given));
     // The user may take any time to give the key of an encrypted store, and an answer would be old by then.
     this.#firstVisit = storage.encryption ? undefined : given.firstVisit;
+    this.#endFirstVisit = () => given.firstVisit?.end();
     this.#user = new PresentUser(this.#parts, this.#code, gate, {
       changed: () => this.#showUser(),
       cleared: () => {
@@ -352,6 +354,7 @@ export class DeviceClient {
     if (this.#user.isClosing) return;
     const { client } = this.#user;
     const device = client?.device;
+    if (device) this.#endFirstVisit();
     if (this.#watches.client !== client) this.#watches.moveTo(undefined);
     const manifest = device?.session.autoSync && device.session.store.copy.manifest?.manifest;
     if (manifest) this.#code.loaded?.adoptFormerWrites(manifest.collections.map(({ name }) => name));

@@ -3,7 +3,7 @@
  * themselves. A download saturates a slow network, and each round trip would wait behind it (V192).
  */
 import { ignore } from '../../../common/ignore.ts';
-import { markFirstVisit } from '../../storage/visit-mark.ts';
+import { hasVisited, markVisit } from '../../storage/visit-mark.ts';
 
 /** The longest waits of the downloads, from the module's load on: for a first query, and for the queries' answers. */
 const milliseconds = { untilQuery: 100, untilAnswers: 1_500 };
@@ -13,10 +13,11 @@ export class FirstVisit {
   readonly downloads: Promise<void>;
   #allow: () => void = ignore;
   #unanswered = 0;
+  #hasEnded = false;
 
-  /** @returns undefined after the first call in this browser, and without `localStorage` */
+  /** @returns undefined once a session has opened in this browser, and without `localStorage` */
   static begin(): FirstVisit | undefined {
-    return markFirstVisit() ? new FirstVisit() : undefined;
+    return 'localStorage' in globalThis && !hasVisited() ? new FirstVisit() : undefined;
   }
 
   private constructor() {
@@ -38,6 +39,12 @@ export class FirstVisit {
   /** For a call that needs the engine. */
   allowDownloads(): void {
     this.#allow();
+  }
+
+  /** Call it once a session has opened. A page that stores nothing, such as one for the sign-in, leaves no mark. */
+  end(): void {
+    if (!this.#hasEnded) markVisit();
+    this.#hasEnded = true;
   }
 
   #allowIfIdle(): void {
