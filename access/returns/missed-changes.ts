@@ -42,7 +42,7 @@ export class MissedChanges {
   readonly #token: string;
   /** By place. */
   readonly #covers: readonly (Cover | undefined)[];
-  /** The last result of `read`. It holds until a collection changes that the router watches. */
+  /** The last result of `read`, kept so that a device's scopes of one collection find their missed writes once. */
   #last: { readonly version: number; readonly changes: readonly DocumentChange[] } | undefined;
 
   constructor(replica: Pick<Replica, 'writtenDocuments' | 'watches'>, viewer: Viewer, token: string) {

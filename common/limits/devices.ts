@@ -86,7 +86,7 @@ export const autoSyncLimits = {
 /** The limits of the ended watches that a tab keeps in memory, for a return to their screens. */
 export const leftWatchLimits = {
   watches: 100,
-  /** The objects that their results have had, and the rows that have changed since. Each takes some hundred bytes. */
+  /** For all ended watches together: result objects, and rows changed since. Each takes a few hundred bytes. */
   objects: 20_000,
 } as const;
 

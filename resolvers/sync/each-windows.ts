@@ -175,12 +175,7 @@ export class EachWindows implements Lender, Disposable {
 
   /** The edits of the device's rows. Marks the windows as unread without which these are not known. */
   #rowsAfter(moves: Iterable<Move>, backlog: Backlog): UnsentRows {
-    const had = new Map<string, StoredDocument>();
-    const has = new Map<string, StoredDocument>();
-    for (const { former, present } of moves) {
-      for (const document of former) had.set(document.id, document);
-      for (const document of present) has.set(document.id, document);
-    }
+    const { had, has } = documentsOf(moves);
     const rows: UnsentRows = new Map();
     for (const [id, is] of has) {
       const edit = backlog.edits.get(id);
@@ -201,6 +196,17 @@ export class EachWindows implements Lender, Disposable {
     }
     return false;
   }
+}
+
+/** By id, the documents in the windows before these moves, and after them. */
+function documentsOf(moves: Iterable<Move>): Record<'had' | 'has', ReadonlyMap<string, StoredDocument>> {
+  const had = new Map<string, StoredDocument>();
+  const has = new Map<string, StoredDocument>();
+  for (const { former, present } of moves) {
+    for (const document of former) had.set(document.id, document);
+    for (const document of present) has.set(document.id, document);
+  }
+  return { had, has };
 }
 
 function changesOf(window: ValueWindow, { edits, touched }: Backlog): WindowChanges {

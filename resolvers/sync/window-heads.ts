@@ -92,7 +92,7 @@ export function withoutStaying(move: Move, changes: WindowChanges): Move {
   return { ...move, former, present: present.concat(after.slice(place)) };
 }
 
-/** V227. What an edit has done to each head. Colleagues get the same edit, so those with one head need one move. */
+/** V227. Remembers how an edit has changed each head, so that this is computed once for all devices that share it. */
 export const movesBy = memoized((_: RowEdit) => new Map<Head, Move>());
 
 function edgeOf({ documents }: Head, { first, order }: Window): string | null {

@@ -4,7 +4,7 @@ import type { DeviceStorage } from '../../clients/storage/storage.ts';
 import type { Destination, Line } from './network/line.ts';
 import { Browser } from './platform/browser.ts';
 import { type Bundle, bundle } from './platform/bundles.ts';
-import { bundleLazyClient, drawDownloads } from './platform/downloads.ts';
+import { bundleEarlyClient, drawDownloads } from './platform/downloads.ts';
 import { Page } from './platform/page.ts';
 import { Disk } from './storage/disk.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -33,7 +33,7 @@ export interface Tab {
 }
 
 let clientBundle: Promise<ClientBundle> | undefined;
-let lazyBundle: Promise<ClientBundle> | undefined;
+let earlyBundle: Promise<ClientBundle> | undefined;
 
 export class Device extends Browser {
   readonly name: string;
@@ -60,8 +60,8 @@ export class Device extends Browser {
 
   static async open(world: Surroundings, options: DeviceOptions): Promise<Device> {
     const whole = () => (clientBundle ??= bundle('./clients/client/client.ts'));
-    const lazy = () => (lazyBundle ??= bundleLazyClient());
-    const load = await world.outside(world.lateChunks ? lazy : whole);
+    const early = () => (earlyBundle ??= bundleEarlyClient());
+    const load = await world.outside(world.lateChunks ? early : whole);
     return new Device(world, options, load);
   }
 

@@ -93,7 +93,7 @@ export class OptionalParts implements FeatureParts {
     this.#checked = this.mayHaveFiles();
   }
 
-  /** Call it after each task of the session's store. */
+  /** Call it whenever the stored rows or the manifest have changed, as either may reveal a further feature. */
   follow(): void {
     const { store, shown } = this.#session;
     const manifest = store.copy.manifest?.manifest;

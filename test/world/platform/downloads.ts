@@ -4,7 +4,7 @@ import type { Random } from '../../simulation/random.ts';
 import { type Bundle, bundle } from './bundles.ts';
 
 /** Each attempt to load a chunk first awaits the global `download`. */
-export const bundleLazyClient = (): Promise<Bundle<{ createClient(options: ClientOptions): Client }>> =>
+export const bundleEarlyClient = (): Promise<Bundle<{ createClient(options: ClientOptions): Client }>> =>
   bundle('./clients/client/early.ts', ['session/chunk-loader.ts', 'this.#fetch()', 'download().then(this.#fetch)']);
 
 const failure = 'Failed to fetch dynamically imported module';

@@ -6,11 +6,11 @@ import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { collection, defineCollections, json, signedIn, string } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { openApp as openCookieApp } from '../../../together/cookies/app.ts';
-import { bundleLazyClient } from '../../../world/platform/downloads.ts';
+import { bundleEarlyClient } from '../../../world/platform/downloads.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 
-const lazy = await bundleLazyClient();
+const lazy = await bundleEarlyClient();
 
 const access = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
 const collections = defineCollections({ notes: collection('Note', { title: string(), extra: json() }, { access }) });
