@@ -8,7 +8,7 @@ export const socketLimits = {
   /** WebSockets in total, subscriptions per socket, and how long a socket may wait before connection_init. */
   sockets: 20_000,
   subscriptionsPerSocket: 1_000,
-  /** L79. How long a handshake yields to further sockets that arrive. Clients give up after some tens of seconds. */
+  /** L79. How long joins leave every turn to sockets that arrive. Clients give up after some tens of seconds. */
   handshakeWaitMilliseconds: 10_000,
   connectionInitMilliseconds: 5_000,
   /** Unsent bytes of a connection at which the next response or event ends it: its client does not read. */

@@ -200,7 +200,7 @@ export class Router {
   /** Answers a request. Never throws. */
   answer(request: IncomingMessage, response: ServerResponse): void {
     const { arrivals, elapsed, metrics, logger } = this.#options;
-    arrivals.note();
+    arrivals.noteRequest();
     const begun = elapsed();
     const isResolved = resolveTarget(request);
     const pathname = pathOf(request);

@@ -11,8 +11,6 @@ import type { Precedence } from '../traffic/precedence.ts';
 
 /** A client starts so many before the next client does, so that a page is complete at once. */
 const startedInRow = 8;
-/** So many turns in a row may go to new sockets alone. */
-const mostYielded = 32;
 
 /** About what a waiting subscription holds: its promises, and its request as text, parsed, and as a key. */
 export const waitingBytesOf = (characters: number): number => 3_072 + 4 * characters;
@@ -31,7 +29,7 @@ interface Queue {
   bytes: number;
 }
 
-type AdmittingTurns = Pick<Turns, 'isOver' | 'isStretched' | 'later'>;
+type AdmittingTurns = Pick<Turns, 'isOver' | 'later'>;
 
 export class Admissions {
   readonly #turns: AdmittingTurns;
@@ -41,7 +39,6 @@ export class Admissions {
   /** By the group of each next start, in the order of service. Colleagues start before a write outdates their event. */
   readonly #byGroup = new Map<string, Set<Queue>>();
   #bytes = 0;
-  #hasNewSocket = false;
 
   constructor(turns: AdmittingTurns, precedence: Precedence, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
     this.#turns = turns;
@@ -56,11 +53,6 @@ export class Admissions {
 
   get isFull(): boolean {
     return this.#bytes >= this.#mostBytes;
-  }
-
-  /** Called for a socket's request, and for its handshake. */
-  socketArrived(): void {
-    this.#hasNewSocket = true;
   }
 
   /** Resolves when a subscription may start. @throws {ServerBusyError} */
@@ -84,7 +76,7 @@ export class Admissions {
   }
 
   async #admitAll(): Promise<void> {
-    this.#precedence.begin();
+    this.#precedence.wake();
     await this.#nextTurn();
     for (const [group, queues] of this.#byGroup) {
       this.#byGroup.delete(group);
@@ -114,19 +106,8 @@ export class Admissions {
   /** Resolves in the next turn that neither requests nor new sockets need. */
   async #nextTurn(): Promise<void> {
     this.#precedence.pause();
-    let waitedTurns = 0;
-    do {
-      this.#hasNewSocket = false;
-      await this.#turns.later();
-      waitedTurns += 1;
-    } while (this.#precedence.mustYield() || this.#yieldsToSockets(waitedTurns));
+    do await this.#turns.later();
+    while (this.#precedence.mustYield());
     this.#precedence.begin();
-  }
-
-  /** Node accepts one connection in a turn. With long turns, that of a write would time out behind the sockets. */
-  #yieldsToSockets(waitedTurns: number): boolean {
-    // L89. Turns that are long anyway bring the sockets no nearer.
-    if (this.#turns.isStretched) return false;
-    return this.#hasNewSocket && waitedTurns < mostYielded;
   }
 }

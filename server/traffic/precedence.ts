@@ -1,16 +1,24 @@
 /**
  * L100. Joins get the time that requests leave. A write takes several turns of the event loop, and a new connection
- *       takes one turn for each connection ahead of it. So joins skip the turns in which a request has arrived, which
- *       keeps those short. They still get a share of the time when requests never stop arriving.
+ *       takes one turn for each connection ahead of it. So joins skip the turns in which a request or a socket has
+ *       arrived, which keeps those short. They still get a share of the time if these never stop arriving.
  */
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
 
-/** Counts the HTTP requests and the messages on sockets. */
+/** Counts what the server has received. */
 export class Arrivals {
-  count = 0;
+  /** HTTP requests, and messages on sockets. */
+  requests = 0;
+  /** Each socket is counted twice: for its upgrade request, and for its handshake. */
+  sockets = 0;
 
-  note(): void {
-    this.count += 1;
+  noteRequest(): void {
+    this.requests += 1;
+  }
+
+  noteSocket(): void {
+    this.sockets += 1;
   }
 }
 
@@ -18,9 +26,11 @@ export class Arrivals {
 export class Precedence {
   readonly #arrivals: Arrivals;
   readonly #elapsed: () => number;
-  #seenArrivals = 0;
+  #seenRequests = 0;
+  #seenSockets = 0;
   #workingSince = 0;
   #dueAt = 0;
+  #socketsGoFirstUntil = 0;
 
   /** @param elapsed a monotonic clock, in milliseconds */
   constructor(arrivals: Arrivals, elapsed: () => number) {
@@ -28,7 +38,16 @@ export class Precedence {
     this.#elapsed = elapsed;
   }
 
-  /** The stage begins to work, or has got work after it had none. */
+  /**
+   * The stage has got work after it had none. If that is the front of a crowd, the rest is in the system's backlog, and
+   * any work would delay the requests behind it. So for a while the stage leaves every turn to sockets that arrive.
+   */
+  wake(): void {
+    this.begin();
+    this.#socketsGoFirstUntil = this.#workingSince + socketLimits.handshakeWaitMilliseconds;
+  }
+
+  /** The stage begins to work. */
   begin(): void {
     this.#workingSince = this.#elapsed();
   }
@@ -39,13 +58,20 @@ export class Precedence {
     const now = this.#elapsed();
     const worked = Math.max(turnMilliseconds, now - this.#workingSince);
     this.#dueAt = now + Math.min(joinYieldFactor * worked, longestJoinYieldMilliseconds);
-    this.#seenArrivals = this.#arrivals.count;
+    this.#seeArrivals();
   }
 
-  /** Whether a waiting stage must leave this turn to requests. It asks once in each turn. */
+  /** Whether a waiting stage must leave this turn to others. It asks once in each turn. */
   mustYield(): boolean {
-    const hasArrival = this.#seenArrivals !== this.#arrivals.count;
-    this.#seenArrivals = this.#arrivals.count;
-    return hasArrival && this.#elapsed() < this.#dueAt;
+    const hasRequest = this.#seenRequests !== this.#arrivals.requests;
+    const hasSocket = this.#seenSockets !== this.#arrivals.sockets;
+    this.#seeArrivals();
+    if (hasSocket) return this.#elapsed() < Math.max(this.#dueAt, this.#socketsGoFirstUntil);
+    return hasRequest && this.#elapsed() < this.#dueAt;
+  }
+
+  #seeArrivals(): void {
+    this.#seenRequests = this.#arrivals.requests;
+    this.#seenSockets = this.#arrivals.sockets;
   }
 }

@@ -1,14 +1,13 @@
 /**
  * L79. Node accepts one connection in a turn, and a socket's handshake, token and subscriptions make that turn long.
  *      When all clients return at once, the connection of a write would time out behind them in the system's backlog.
- *      So handshakes wait for a turn in which no socket has arrived, and they yield to requests (L100).
+ *      So handshakes wait for a turn in which neither a socket nor a request has arrived (L100).
  */
-import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Turns } from '../../replica/environment/turns.ts';
-import type { Precedence } from '../traffic/precedence.ts';
+import { type Arrivals, Precedence } from '../traffic/precedence.ts';
 
 /** More than one, so that handshakes keep up with sockets that arrive in most turns. */
-const answeredInLull = 4;
+const fewestAnswered = 4;
 /** L89. A busy server has few turns, so each answers a handshake for so many of its milliseconds, up to a limit. */
 const millisecondsEach = 5;
 const mostAnswered = 32;
@@ -16,17 +15,18 @@ const mostAnswered = 32;
 export class Handshakes {
   readonly #elapsed: () => number;
   readonly #turns: Pick<Turns, 'inNextTurn'>;
+  readonly #arrivals: Arrivals;
   readonly #precedence: Precedence;
-  /** Each with the time of its arrival, oldest first. */
-  readonly #waiting = new Map<() => void, number>();
-  #hasArrival = false;
+  /** Oldest first. */
+  readonly #waiting = new Set<() => void>();
   #turnBegun = 0;
 
   /** @param elapsed a monotonic clock, in milliseconds */
-  constructor(elapsed: () => number, turns: Pick<Turns, 'inNextTurn'>, precedence: Precedence) {
+  constructor(elapsed: () => number, turns: Pick<Turns, 'inNextTurn'>, arrivals: Arrivals) {
     this.#elapsed = elapsed;
     this.#turns = turns;
-    this.#precedence = precedence;
+    this.#arrivals = arrivals;
+    this.#precedence = new Precedence(arrivals, elapsed);
   }
 
   get waiting(): number {
@@ -36,39 +36,31 @@ export class Handshakes {
   /** @param answer is called in a later turn */
   add(answer: () => void): void {
     if (this.#waiting.size === 0) {
-      this.#precedence.begin();
-      this.#goOn();
+      this.#precedence.wake();
+      this.#precedence.pause();
+      this.#awaitTurn();
     }
-    this.#waiting.set(answer, this.#elapsed());
-    this.#hasArrival = true;
+    this.#waiting.add(answer);
+    this.#arrivals.noteSocket();
   }
 
-  #takeTurn(): void {
-    if (this.#precedence.mustYield()) {
-      this.#hasArrival = false;
-      this.#turns.inNextTurn(() => this.#takeTurn());
-    } else this.#answerSome();
+  #awaitTurn(): void {
+    this.#turnBegun = this.#elapsed();
+    this.#turns.inNextTurn(() => (this.#precedence.mustYield() ? this.#awaitTurn() : this.#answerSome()));
   }
 
   #answerSome(): void {
     this.#precedence.begin();
-    const [oldest = 0] = this.#waiting.values();
-    const now = this.#elapsed();
-    const isDue = !this.#hasArrival || now - oldest >= socketLimits.handshakeWaitMilliseconds;
-    const share = Math.min(Math.floor((now - this.#turnBegun) / millisecondsEach), mostAnswered);
-    let left = isDue ? Math.max(share, this.#hasArrival ? 1 : answeredInLull) : 0;
-    this.#hasArrival = false;
-    for (const answer of this.#waiting.keys()) {
+    const share = Math.floor((this.#elapsed() - this.#turnBegun) / millisecondsEach);
+    let left = Math.min(Math.max(share, fewestAnswered), mostAnswered);
+    for (const answer of this.#waiting) {
       if (left-- === 0) break;
       this.#waiting.delete(answer);
+      this.#arrivals.noteSocket();
       answer();
     }
-    if (this.#waiting.size > 0) this.#goOn();
-  }
-
-  #goOn(): void {
-    this.#turnBegun = this.#elapsed();
+    if (this.#waiting.size === 0) return;
     this.#precedence.pause();
-    this.#turns.inNextTurn(() => this.#takeTurn());
+    this.#awaitTurn();
   }
 }

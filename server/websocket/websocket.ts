@@ -14,7 +14,7 @@ import type { Result } from '../operation/result.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import { clientOf } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
-import { type Arrivals, Precedence } from '../traffic/precedence.ts';
+import type { Arrivals } from '../traffic/precedence.ts';
 import { Rounds } from '../traffic/rounds.ts';
 import { withinTime } from '../traffic/within-time.ts';
 import { Handshakes } from './handshakes.ts';
@@ -66,7 +66,7 @@ export class WebSockets {
     });
     this.#shares = new ClientShares(options.maximumSockets);
     const { schema, elapsed, turns, arrivals } = options;
-    this.#handshakes = new Handshakes(elapsed, turns, new Precedence(arrivals, elapsed));
+    this.#handshakes = new Handshakes(elapsed, turns, arrivals);
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
       connectionInitWaitTimeout: socketLimits.connectionInitMilliseconds,
       onConnect: async (context) => {
@@ -104,7 +104,7 @@ export class WebSockets {
 
   /** Upgrades an accepted request to a WebSocket. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, client: Upgraded): void {
-    const { admissions, maximumSockets, limited, audit, failures } = this.#options;
+    const { maximumSockets, limited, audit, failures } = this.#options;
     const sender = clientOf(anonymous, client.address);
     if (this.#turnsAway(socket)) return;
     if (this.#server.clients.size + this.#handshakes.waiting >= maximumSockets) {
@@ -121,10 +121,8 @@ export class WebSockets {
     // Node has taken its own listener away, and ws adds one only for the handshake.
     socket.on('error', destroy);
     this.#shares.change(sender, 1);
-    admissions.socketArrived();
     this.#handshakes.add(() => {
       this.#shares.change(sender, -1);
-      admissions.socketArrived();
       if (this.#turnsAway(socket)) return;
       this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, request, client));
     });
@@ -213,7 +211,7 @@ export class WebSockets {
       outlet.confirmed(data);
     });
     socket.on('message', (data) => {
-      this.#options.arrivals.note();
+      this.#options.arrivals.noteRequest();
       outlet.received();
       const message = String(data);
       session.received(message).catch((err: unknown) => closeAfter(err, message, outlet, logger));

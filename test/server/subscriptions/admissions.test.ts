@@ -1,5 +1,6 @@
 /** The order in which waiting subscriptions start. */
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import { Turns } from '../../../replica/environment/turns.ts';
 import { Admissions } from '../../../server/subscriptions/admissions.ts';
 import { Arrivals, Precedence } from '../../../server/traffic/precedence.ts';
@@ -24,7 +25,6 @@ function open(maximum?: number) {
   return {
     admissions,
     arrivals,
-    turns,
     start: (clients: string) => Promise.all([...clients].map(start)),
     trace: () => trace.trim(),
   };
@@ -59,28 +59,30 @@ it('L79: starts the clients who ask the same one after another', async () => {
   expect(trace()).toBe('xxx aAb BcC');
 });
 
-it('L79: keeps turns short while sockets arrive, but not for ever', async () => {
-  const { admissions, start, trace } = open();
+it('L79: starts none while a socket arrives in every turn, and goes on in the first turn without one', async () => {
+  const { arrivals, start, trace } = open();
   const started = start('xxxa');
-  for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketArrived();
+  for (let turn = 0; turn < 2_000; turn += 1) {
+    arrivals.noteSocket();
+    await new Promise(setImmediate);
+  }
   await started;
-  expect(trace()).toMatch(/^xxx {8,}a$/);
+  expect(trace()).toBe(`xxx${' '.repeat(2_001)}a`);
 });
 
-it('L89: does not wait for sockets while the turns are long anyway', async () => {
-  const { admissions, turns, start, trace } = open();
-  vi.spyOn(turns, 'isStretched', 'get').mockReturnValue(true);
-  const started = start('xxxa');
-  for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketArrived();
+it('L79: takes its usual share of the time if sockets never stop arriving', async () => {
+  const { arrivals, start, trace } = open();
+  const started = start('xxxabcdef');
+  for (; !trace().endsWith('f'); await new Promise(setImmediate)) arrivals.noteSocket();
   await started;
-  expect(trace()).toBe('xxx a');
+  expect(trace()).toBe(`xxx${' '.repeat(socketLimits.handshakeWaitMilliseconds)}abc${' '.repeat(20)}def`);
 });
 
 it('L100: starts none in a turn in which a request has arrived, and goes on in the first without one', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxabcdef');
   for (let turn = 0; turn < 5; turn += 1) {
-    arrivals.note();
+    arrivals.noteRequest();
     await new Promise(setImmediate);
   }
   await started;
@@ -90,14 +92,14 @@ it('L100: starts none in a turn in which a request has arrived, and goes on in t
 it('L100: still starts subscriptions if a request arrives in every turn', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxabcdef');
-  for (; !trace().endsWith('f'); await new Promise(setImmediate)) arrivals.note();
+  for (; !trace().endsWith('f'); await new Promise(setImmediate)) arrivals.noteRequest();
   await started;
   expect(trace()).toBe(['xxx', 'abc', 'def'].join(' '.repeat(20)));
 });
 
 it('L100: starts a single subscription at once, whatever has arrived before', () => {
   const { arrivals, start, trace } = open();
-  arrivals.note();
+  arrivals.noteRequest();
   void start('a');
   expect(trace()).toBe('a');
 });

@@ -1,7 +1,7 @@
 /** When the handshakes of new sockets are answered. */
 import { expect, it } from 'vitest';
 import { socketLimits } from '../../../common/limits/sockets.ts';
-import { Arrivals, Precedence } from '../../../server/traffic/precedence.ts';
+import { Arrivals } from '../../../server/traffic/precedence.ts';
 import { Handshakes } from '../../../server/websocket/handshakes.ts';
 
 /**
@@ -14,10 +14,10 @@ function answersTo(arrivals: string, turnMilliseconds = 1): string[] {
   const elapsed = () => turns.length * turnMilliseconds;
   const requests = new Arrivals();
   const inNextTurn = (call: () => void) => due.push(call);
-  const handshakes = new Handshakes(elapsed, { inNextTurn }, new Precedence(requests, elapsed));
+  const handshakes = new Handshakes(elapsed, { inNextTurn }, requests);
   let answered = '';
   for (const socket of arrivals) {
-    if (socket === '!') requests.note();
+    if (socket === '!') requests.noteRequest();
     else if (socket !== '.') handshakes.add(() => (answered += socket));
     for (const call of due.splice(0)) call();
     turns.push(answered);
@@ -41,7 +41,7 @@ it('L79: keeps up with sockets that arrive in most turns', () => {
 
 it('L79: answers after a while, even if sockets never stop arriving', () => {
   const turns = answersTo(`${'a'.repeat(socketLimits.handshakeWaitMilliseconds + 3)}${'.'.repeat(3_000)}`);
-  expect(turns.indexOf('a')).toBe(socketLimits.handshakeWaitMilliseconds);
+  expect(turns.indexOf('aaaa')).toBe(socketLimits.handshakeWaitMilliseconds);
 });
 
 it('L89: answers more in each turn if the turns are long', () => {
@@ -54,5 +54,5 @@ it('L100: answers none in a turn in which a request has arrived', () => {
 
 it('L100: still answers if a request arrives in every turn', () => {
   const turns = answersTo(`abcdef${'!'.repeat(40)}`);
-  expect([turns.indexOf('abcd'), turns.indexOf('ef')]).toEqual([25, 45]);
+  expect([turns.indexOf('abcd'), turns.indexOf('ef')]).toEqual([20, 40]);
 });
