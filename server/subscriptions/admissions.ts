@@ -38,6 +38,8 @@ export class Admissions {
   readonly #byClient = new Map<string | undefined, Queue>();
   /** By the group of each next start, in the order of service. Colleagues start before a write outdates their event. */
   readonly #byGroup = new Map<string, Set<Queue>>();
+  /** The clients whose writes wait for their subscriptions. Each also keeps its place in `#byGroup`. */
+  readonly #hurried = new Set<Queue>();
   #bytes = 0;
 
   constructor(turns: AdmittingTurns, precedence: Precedence, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
@@ -70,9 +72,20 @@ export class Admissions {
     return new Promise((resolve) => queue.starts.set(resolve, applicant));
   }
 
+  /** L100. A write of this client waits for its subscriptions, so these start ahead of a crowd. */
+  hurry(client: string | undefined): void {
+    const queue = this.#byClient.get(client);
+    if (queue !== undefined && queue.starts.size > 0) this.#hurried.add(queue);
+  }
+
   #line(queue: Queue, group: string): void {
     this.#byClient.set(queue.client, queue);
     this.#byGroup.set(group, (this.#byGroup.get(group) ?? new Set<Queue>()).add(queue));
+  }
+
+  #leave(queue: Queue): void {
+    this.#byClient.delete(queue.client);
+    this.#hurried.delete(queue);
   }
 
   async #admitAll(): Promise<void> {
@@ -81,11 +94,22 @@ export class Admissions {
     for (const [group, queues] of this.#byGroup) {
       this.#byGroup.delete(group);
       for (const queue of queues) {
+        if (this.#hurried.size > 0) await this.#admitHurried();
         await this.#admitSome(queue);
         const [next] = queue.starts.values();
-        if (next === undefined) this.#byClient.delete(queue.client);
+        if (next === undefined) this.#leave(queue);
         else this.#line(queue, next.group);
       }
+    }
+  }
+
+  /** Serves only one of them, so that clients who keep writing cannot hold up the rest. */
+  async #admitHurried(): Promise<void> {
+    for (const queue of this.#hurried) {
+      await this.#admitSome(queue);
+      this.#hurried.delete(queue);
+      if (queue.starts.size > 0) this.#hurried.add(queue);
+      return;
     }
   }
 

@@ -304,8 +304,10 @@ export class WebSocketSession implements Holder, Dismissible {
 
   /** It overtakes no subscription of its socket, which would miss the write. */
   #run(prepared: Prepared): Promise<Answer> {
-    const { execution } = this.#options;
-    return this.#admitted ? this.#admitted.then(() => execution.run(prepared)) : execution.run(prepared);
+    const { execution, admissions } = this.#options;
+    if (this.#admitted === undefined) return execution.run(prepared);
+    if (prepared.operation.definition.operation === 'mutation') admissions.hurry(this.client);
+    return this.#admitted.then(() => execution.run(prepared));
   }
 
   /** Sends a message of graphql-ws. */

@@ -59,6 +59,24 @@ it('L79: starts the clients who ask the same one after another', async () => {
   expect(trace()).toBe('xxx aAb BcC');
 });
 
+it('L100: starts a client whose write waits before the others, and each of its subscriptions once', async () => {
+  const { admissions, start, trace } = open();
+  const started = start('xxxabcdee');
+  admissions.hurry('e');
+  admissions.hurry('nobody');
+  await started;
+  expect(trace()).toBe('xxx eea bcd');
+});
+
+it('L100: lets clients whose writes wait take turns with the others', async () => {
+  const { admissions, start, trace } = open();
+  const started = start(`xxxabc${'d'.repeat(10)}e`);
+  admissions.hurry('d');
+  admissions.hurry('e');
+  await started;
+  expect(trace().replaceAll(' ', '')).toBe('xxxddddddddaebddc');
+});
+
 it('L79: starts none while a socket arrives in every turn, and goes on in the first turn without one', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxa');

@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from 'vitest';
 import { Turns } from '../../../replica/environment/turns.ts';
-import { waitingBytesOf } from '../../../server/subscriptions/admissions.ts';
+import { Admissions, waitingBytesOf } from '../../../server/subscriptions/admissions.ts';
 import { asAdmin, upsert } from '../../clients/adapters/members.ts';
 import { openServer, startServer } from '../../servers/tideline.ts';
 import { as, clubSite, connect, foundClub } from '../compression/club.ts';
@@ -50,6 +50,44 @@ it('L79: takes writes while subscriptions wait, and tells further clients to com
   expect((await cy.next('later')).data.posts.nodes).toHaveLength(2);
   const inspected = await server.ask('{ replica { inspection { slowOperations { kind } } } }', {}, bearer(adminSecret));
   expect(inspected.data).toEqual({ replica: { inspection: { slowOperations: [] } } });
+});
+
+it('L100: a write on a socket waits for the subscriptions of that socket, but not for those of a crowd', async () => {
+  const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 1 });
+  let now = 0;
+  await using server = await openServer(clubSite, { turns, elapsed: () => now });
+  await foundClub(server, 'ann', 'bob', 'cy');
+  using ann = await connect(server, 'ann');
+  using bob = await connect(server, 'bob');
+  using cy = await connect(server, 'cy');
+  const waitingTurns: (() => void)[] = [];
+  const isOver = vi.spyOn(turns, 'isOver', 'get').mockReturnValue(true);
+  const later = vi
+    .spyOn(turns, 'later')
+    .mockImplementation((line) => new Promise((next) => (line ? setImmediate(next) : waitingTurns.push(next))));
+  const entered = vi.spyOn(Admissions.prototype, 'enter');
+  const hurried = vi.spyOn(Admissions.prototype, 'hurry');
+  for (const member of [bob, cy]) member.send('waits', board);
+  await vi.waitFor(() => expect(entered).toHaveBeenCalledTimes(2));
+  ann.send('waits', board);
+  ann.send('write', write('first'));
+  await vi.waitFor(() => expect(hurried).toHaveBeenCalled());
+
+  // One turn starts one subscription. Work that goes on after it gets turns as usual.
+  now += 1_000;
+  const [oneTurn] = waitingTurns;
+  oneTurn?.();
+  await vi.waitFor(() => expect(waitingTurns.length).toBeGreaterThan(1));
+  isOver.mockRestore();
+  later.mockRestore();
+  for (const turn of waitingTurns.slice(2)) turn();
+  expect((await ann.next('write')).errors).toBeUndefined();
+  expect((await ann.next('waits')).data.posts.nodes).toEqual([]);
+  expect((await ann.next('waits')).data.posts.nodes).toEqual([{ _id: 'first' }]);
+
+  now += 1_000;
+  waitingTurns[1]?.();
+  for (const member of [bob, cy]) expect((await member.next('waits')).data.posts.nodes).toEqual([{ _id: 'first' }]);
 });
 
 it('L80: refuses subscriptions before its heap is full, keeps taking writes, and recovers', {
