@@ -31,6 +31,8 @@ export class UserClient {
   readonly #waitingMutations = new Lock();
   /** Undefined until the code has loaded. */
   #userDevice: UserDevice | undefined;
+  /** The calls that must reach this user's device even if the user leaves while they wait for it. */
+  #boundCalls = 0;
   #phase: 'present' | 'leaving' | 'ended' = 'present';
 
   constructor(parts: ClientParts, code: DeviceCode<DeviceLayer>, options: UserClientOptions) {
@@ -43,7 +45,9 @@ export class UserClient {
     this.#link = link;
     if (code.loaded === undefined && parts.answersEarly)
       this.early = new EarlyAnswers({ link, storage, monitor, code });
-    this.opening = code.loaded ? this.#open(code.loaded) : code.arrival().then((layer) => layer && this.#open(layer));
+    this.opening = code.loaded
+      ? this.#open(code.loaded)
+      : code.arrival().then((layer) => layer && this.#openLate(layer));
   }
 
   /** Undefined until the session has opened. */
@@ -69,8 +73,7 @@ export class UserClient {
 
   /** Waits for the session, also while the storage hangs. @throws {RequestError} it has no code, or will never open */
   async opened(): Promise<Device & Pick<UserDevice, 'queries'> & { readonly layer: DeviceLayer }> {
-    const layer = await this.#code.get();
-    const device = await this.opening;
+    const [layer, device] = await this.#bound(Promise.all([this.#code.get(), this.opening]));
     if (device === undefined || this.#userDevice === undefined) throw closed();
     return { ...device, queries: this.#userDevice.queries, layer };
   }
@@ -90,12 +93,13 @@ export class UserClient {
     const code = this.#code.require();
     code.catch(ignore);
     this.early?.mutationCalled();
-    const { result } = await this.#waitingMutations.run(async () => {
+    const begun = this.#waitingMutations.run(async () => {
       const request = operation.request(await code);
       const { mutations } = await this.#ready();
       // The next mutation must not wait for this result.
       return { result: mutations.run(request, options) };
     });
+    const { result } = await this.#bound(begun);
     return await result;
   }
 
@@ -129,12 +133,36 @@ export class UserClient {
     this.#userDevice?.end();
   }
 
-  #open(layer: DeviceLayer): Promise<Device | undefined> {
+  #bound<Value>(call: Promise<Value>): Promise<Value> {
+    this.#boundCalls += 1;
+    return call.finally(() => {
+      this.#boundCalls -= 1;
+    });
+  }
+
+  /**
+   * V194. A tab without the engine does not hear that another tab has deleted the user's data. Its session would create
+   * the store again, and put the early answers into it. So a user who has left gets no session unless a call needs it.
+   */
+  async #endIfUserHasLeft(): Promise<void> {
+    const { connection } = this.#link;
+    const hasAnswers = this.early?.token !== undefined;
+    if (hasAnswers && connection.glance() !== 'same') await connection.presentUser();
+    if (this.#phase === 'leaving' && this.#boundCalls === 0) this.end();
+  }
+
+  #openLate(layer: DeviceLayer): Promise<Device | undefined> {
+    const checked = this.#endIfUserHasLeft();
+    const after = this.#options.after.then(() => checked);
+    return this.#open(layer, after);
+  }
+
+  #open(layer: DeviceLayer, after = this.#options.after): Promise<Device | undefined> {
     const changed = () => {
       if (userDevice.device) this.#endEarlyAnswers(layer, userDevice);
       this.#options.changed();
     };
-    const userDevice = layer.open(this.#link, { ...this.#options, changed });
+    const userDevice = layer.open(this.#link, { ...this.#options, after, changed });
     this.#userDevice = userDevice;
     // The user may have left while the code was loading.
     if (this.#phase === 'leaving') userDevice.leave();

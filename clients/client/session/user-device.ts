@@ -56,7 +56,7 @@ export class UserDevice {
       serverRan,
       uploadFromMemory: async (files) => await (await parts.optional.files.load()).uploadFromMemory(link, files),
     });
-    this.opening = options.after.then(() => whileDialing(link, this.#open()));
+    this.opening = options.after.then(() => (this.#phase === 'ended' ? undefined : whileDialing(link, this.#open())));
   }
 
   /** Takes the session out of the client's status at once, although it may take a while to close. */

@@ -6,6 +6,7 @@ import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { collection, defineCollections, json, signedIn, string } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { openApp as openCookieApp } from '../../../together/cookies/app.ts';
+import type { Device } from '../../../world/device.ts';
 import { bundleEarlyClient } from '../../../world/platform/downloads.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
@@ -72,6 +73,11 @@ function resultsOf(client: Client, document = titles): Result[] {
   const results: Result[] = [];
   client.watch(document, {}, (result) => results.push(result));
   return results;
+}
+
+async function entriesOfAnn(device: Device): Promise<string[]> {
+  const entries = await device.storage.read('');
+  return [...entries.keys()].filter((key) => key.includes('subject ann'));
 }
 
 const screensOf = (results: readonly Result[]) =>
@@ -288,6 +294,71 @@ it('V190: clear deletes the data of a client that was closed before its engine c
   await world.within(1_000, client.clear());
 
   expect([...(await device.storage.read('1 "subject ann" ')).keys()]).toEqual([]);
+});
+
+it.each([
+  ['late', 'has checked'],
+  ['late', 'has not checked'],
+  ['missing', 'has checked'],
+  ['missing', 'has not checked'],
+] as const)(
+  'V194: stores nothing after a sign-out elsewhere, if the engine is %s and the tab %s',
+  async (state, tab) => {
+    await using world = await World.open();
+    const { device, open, serve } = await openApp(world);
+    const { client } = open(state);
+    const counted = '{ notes { totalCount nodes { title } } }';
+    expect((await client.execute(counted)).data).toMatchObject(titled('tea'));
+    const other = device.openTab({ autoSync: true });
+    await other.client.preload(titles);
+    await other.client.clear();
+
+    device.token = undefined;
+    if (tab === 'has checked') await client.checkUser();
+    await serve();
+
+    expect(await entriesOfAnn(device)).toEqual([]);
+    expect(world.errors).toEqual([]);
+  },
+);
+
+it('V194: stores the waiting mutation of a user who has left', async () => {
+  await using world = await World.open();
+  const { server, device, open, serve } = await openApp(world);
+  const { client } = open('late');
+  const ann = device.token;
+  await client.execute('{ notes { totalCount nodes { title } } }');
+  const other = device.openTab({ autoSync: true });
+  await other.client.preload(titles);
+  await other.close();
+  const result = client.execute(rename, { title: 'mine' });
+  await world.pass(100);
+
+  device.token = undefined;
+  await serve();
+
+  expect(await result).toMatchObject(queued);
+  device.token = ann;
+  await client.synced();
+  expect(await asAdmin(server, titles)).toEqual(titled('mine'));
+});
+
+it('V194: a query that waits for the engine when its user leaves is answered for the next user', async () => {
+  await using world = await World.open();
+  const { device, open, serve, visit } = await openApp(world);
+  await visit();
+  const { client } = open('late');
+  const answer = client.execute('{ viewer { subject } }');
+  const results = resultsOf(client, '{ viewer { subject } }');
+  await world.pass(100);
+
+  device.token = await tokenOf({ sub: 'bob' });
+  await client.checkUser();
+  await serve();
+
+  const ofBob = { viewer: { subject: 'bob' } };
+  expect([(await answer).data, results.at(-1)?.data]).toEqual([ofBob, ofBob]);
+  expect(results.flatMap(({ errors }) => errors ?? [])).toEqual([]);
 });
 
 it('V193: autoSync keeps what an early query has read', async () => {
