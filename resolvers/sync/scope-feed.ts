@@ -74,6 +74,8 @@ export interface FeedHost {
   fail(error: Error, scope: string): void;
 }
 
+type OpenList = ReturnType<NonNullable<CheckedScope['openList']>>;
+
 type Changing = { -readonly [Name in keyof ScopeChange]: ScopeChange[Name] };
 
 /** What a page without rows takes of an event. */
@@ -110,15 +112,12 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
   /** @throws {BadUserInputError} the filter names a hidden field */
   constructor(scope: CheckedScope, host: FeedHost, start: Start, recounts: Recounts | undefined) {
     const { replica } = host;
-    const returning = start.kind === 'token' ? start : undefined;
-    const after = returning?.token;
+    const after = start.kind === 'token' ? start.token : undefined;
     this.scope = scope;
     this.#host = host;
     this.#recounts = recounts;
     this.place = after && placeIn(after, scope.former ?? scope, replica);
     const exact = after?.isWhole ? this.place : undefined;
-    // Recent history knows no journaled version, but the present one needs no history.
-    const isCurrent = exact === replica.copyToken && !decodeToken(exact, 'after').evicted;
     if (scope.openList) {
       this.#windows = scope.windows && new EachWindows(scope.windows, replica, undefined, false);
       const list = scope.openList(
@@ -126,34 +125,56 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
         (error) => this.ended(error),
       );
       this.#opened = list;
-      const { window, former } = scope;
-      if (isCurrent && former === undefined) return;
-      const event = list.first(exact);
-      if (event.initial && !isCurrent) this.#beginList(event.change.after, start);
-      else if (!window || !former) this.#listed(event);
-      else {
-        const change = isCurrent
-          ? { before: event.change.after, after: event.change.after, updated: [] }
-          : event.change;
-        this.#addOfWindow(windowEdits(change, window, former.first));
-      }
-      return;
+      this.#startList(list, start, exact);
+    } else {
+      const copy = replica.copy({ collection: scope.definition.name, filter: scope.filter }, this);
+      this.#opened = copy;
+      this.#copy = copy;
+      this.#windows = scope.windows && new EachWindows(scope.windows, replica, copy, false);
+      this.#startCopy(copy, start, exact);
     }
-    const copy = replica.copy({ collection: scope.definition.name, filter: scope.filter }, this);
-    this.#opened = this.#copy = copy;
-    this.#windows = scope.windows && new EachWindows(scope.windows, replica, copy, false);
-    if (isCurrent) return;
-    const missed = exact === undefined ? undefined : copy.editsSince(exact, returning?.missed);
-    if (scope.windows && missed === undefined) this.#beginWindows(scope.windows, start);
+  }
+
+  /** Recent history knows no journaled version, but the present one needs no history. */
+  #isCurrent(exact: string | undefined): boolean {
+    return exact === this.#host.replica.copyToken && !decodeToken(exact, 'after').evicted;
+  }
+
+  /** @param exact the version of which the device has all rows; undefined if there is none */
+  #startList(list: OpenList, start: Start, exact: string | undefined): void {
+    const { window, former } = this.scope;
+    const isCurrent = this.#isCurrent(exact);
+    if (isCurrent && former === undefined) return;
+    const event = list.first(exact);
+    if (event.initial && !isCurrent) this.#beginList(event.change.after, start);
+    else if (!window || !former) this.#listed(event);
+    else {
+      const { after } = event.change;
+      const change = isCurrent ? { before: after, after, updated: [] } : event.change;
+      this.#addOfWindow(windowEdits(change, window, former.first));
+    }
+  }
+
+  /** Sends the edits that the device has missed if they are known, and pages otherwise. @param exact as for a list */
+  #startCopy(copy: LiveCopy, start: Start, exact: string | undefined): void {
+    if (this.#isCurrent(exact)) return;
+    const known = start.kind === 'token' ? start.missed : undefined;
+    const missed = exact === undefined ? undefined : copy.editsSince(exact, known);
+    if (missed === undefined) this.#beginPages(copy, start, exact);
+    else if (missed.edits !== undefined) this.edited(missed.edits);
+  }
+
+  #beginPages(copy: LiveCopy, start: Start, exact: string | undefined): void {
+    const { windows, definition } = this.scope;
+    const isVersionLost = this.#recounts !== undefined;
+    if (windows) this.#beginWindows(windows, start);
     else if (start.kind === 'summary') this.#begin(comparedPages(this.#paged, start.summary));
-    else if (start.kind === 'nothing' && recounts === undefined) {
-      const load = new FirstLoad(this.#paged, scope.definition, copy, this);
+    else if (start.kind === 'nothing' && !isVersionLost) {
+      const load = new FirstLoad(this.#paged, definition, copy, this);
       this.#begin(load.pages());
       this.#firstLoad = load;
-    } else if (missed === undefined) {
-      if (exact !== undefined && recounts === undefined) this.#begin(missedPages(this.#paged, exact));
-      else this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
-    } else if (missed.edits !== undefined) this.edited(missed.edits);
+    } else if (exact !== undefined && !isVersionLost) this.#begin(missedPages(this.#paged, exact));
+    else this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
   }
 
   get isPaging(): boolean {
