@@ -68,16 +68,16 @@ it('L100: a write on a socket waits for the subscriptions of that socket, but no
   const entered = vi.spyOn(Admissions.prototype, 'enter');
   const hurried = vi.spyOn(Admissions.prototype, 'hurry');
   for (const member of [bob, cy]) member.send('waits', board);
-  await vi.waitFor(() => expect(entered).toHaveBeenCalledTimes(2));
+  await expect.poll(() => entered.mock.calls.length).toBe(2);
   ann.send('waits', board);
   ann.send('write', write('first'));
-  await vi.waitFor(() => expect(hurried).toHaveBeenCalled());
+  await expect.poll(() => hurried.mock.calls.length).toBeGreaterThan(0);
 
   // One turn starts one subscription. Work that goes on after it gets turns as usual.
   now += 1_000;
   const [oneTurn] = waitingTurns;
   oneTurn?.();
-  await vi.waitFor(() => expect(waitingTurns.length).toBeGreaterThan(1));
+  await expect.poll(() => waitingTurns.length).toBeGreaterThan(1);
   isOver.mockRestore();
   later.mockRestore();
   for (const turn of waitingTurns.slice(2)) turn();
