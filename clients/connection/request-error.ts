@@ -77,7 +77,10 @@ export const isServerFault = ({ code }: RequestError): boolean => code === 'INTE
 
 export const notSignedIn = (): BlockedError =>
   new BlockedError(
-    finalErrors('UNAUTHENTICATED', 'the user to whom this data belongs is not signed in: it waits until they are'),
+    finalErrors(
+      'UNAUTHENTICATED',
+      'the user to whom this data belongs is not signed in: only their queued writes wait until they are',
+    ),
   );
 
 /** What a status shows of an error that has ended a load. */

@@ -204,8 +204,10 @@ describe('A new app', () => {
     expect(await tab.getByLabel('New note').inputValue()).toBe('Buy tea');
   });
 
+  const build = () => run('npx', ['vite', 'build'], { cwd: app.path, env: { ...process.env, NODE_ENV: 'production' } });
+
   it('starts without a network once it is built, and sends what was written there', { timeout: 120_000 }, async () => {
-    await run('npx', ['vite', 'build'], { cwd: app.path, env: { ...process.env, NODE_ENV: 'production' } });
+    await build();
     const { openTab, stop, pagePort } = await startApp({ DATA_DIR: 'data-built' }, 'preview');
     const first = await openTab();
     await add(first, 'Buy milk');
@@ -230,6 +232,7 @@ describe('A new app', () => {
   it('V191: shows a first visit its notes before the engine, and keeps what is typed then', {
     timeout: 120_000,
   }, async () => {
+    await build();
     const { url, pagePort } = await startApp({ DATA_DIR: 'data-first-visit' }, 'preview');
     const server = clientOf(url);
     await server.run('mutation { createNote(note: { text: "Buy milk" }) { __typename } }');
@@ -237,16 +240,21 @@ describe('A new app', () => {
     const devTools = await browser.context.newCDPSession(tab);
     const speed = { downloadThroughput: 500_000, uploadThroughput: 125_000 };
     await devTools.send('Network.emulateNetworkConditions', { offline: false, latency: 100, ...speed });
-    const engine = new Promise<Route>((resolve) => void tab.route('**/device-chunk-*', resolve));
+    const heldChunks: Route[] = [];
+    await tab.route('**/device-chunk-*', (route) => heldChunks.push(route));
 
     await tab.goto(`http://localhost:${pagePort}`);
 
     await items(tab).toEqual(['Buy milk♥ 0']);
     const list = await tab.locator('li').elementHandle();
     await tab.getByRole('button', { name: 'Like Buy milk' }).click();
+    await status(tab).toBe('Online, 1 waiting');
+    const asked = tab.waitForEvent('dialog');
+    await tab.evaluate('setTimeout(() => location.reload())');
+    await (await asked).dismiss();
     await tab.getByLabel('Details of Buy milk').fill('Oat');
     await tab.getByLabel('Details of Buy milk').blur();
-    await (await engine).continue();
+    await Promise.all(heldChunks.map((route) => route.continue()));
     const stored = () => server.run('{ notes { nodes { likes details conflicts { path } } } }');
     await expect.poll(stored, within).toEqual({ notes: { nodes: [{ likes: 1, details: 'Oat', conflicts: [] }] } });
     await server.run('mutation { createNote(note: { text: "Make tea" }) { __typename } }');

@@ -70,6 +70,11 @@ export class Mutations {
     return this.#host.starts.settled();
   }
 
+  /** Resolves once each mutation so far is in the storage, or has taken another way. */
+  stored(): Promise<void> {
+    return this.#host.sends.settled();
+  }
+
   /** @param replaced the refused mutation that this one retries @throws {RequestError} an option is wrong */
   async run(request: ClientRequest, options: OperationOptions = {}, replaced?: OutboxWrite): Promise<Result> {
     const { defaults } = this.#host;

@@ -4,6 +4,7 @@
  */
 import { ignore } from '../../../common/ignore.ts';
 import { Lock } from '../../connection/lock.ts';
+import { statusOf } from '../../connection/status.ts';
 import type { User } from '../../connection/users.ts';
 import type { Operation } from '../api/operations.ts';
 import { failure } from '../api/results.ts';
@@ -15,6 +16,7 @@ import type { AppWatch } from './app-watches.ts';
 import type { ClientParts, UserClientOptions } from './client-parts.ts';
 import type { DeviceLayer } from './device-chunk.ts';
 import type { DeviceCode } from './device-code.ts';
+import { EarlyMutations } from './early-mutations.ts';
 import type { Device, UserDevice } from './user-device.ts';
 
 export class UserClient {
@@ -29,6 +31,8 @@ export class UserClient {
   readonly #link: OnlineLink;
   /** Keeps mutations in their order while they wait for the device. */
   readonly #waitingMutations = new Lock();
+  /** Is set if the app can show results, and so take input, before the device can store it. */
+  readonly #earlyMutations: EarlyMutations | undefined;
   /** Undefined until the code has loaded. */
   #userDevice: UserDevice | undefined;
   /** The calls that must reach this user's device even if the user leaves while they wait for it. */
@@ -43,6 +47,7 @@ export class UserClient {
     this.#code = code;
     this.#options = options;
     this.#link = link;
+    if (parts.answersEarly) this.#earlyMutations = new EarlyMutations(statusOf(connection).part());
     if (code.loaded === undefined && parts.answersEarly)
       this.early = new EarlyAnswers({ link, storage, monitor, code });
     this.opening = code.loaded
@@ -97,8 +102,10 @@ export class UserClient {
       const request = operation.request(await code);
       const { mutations } = await this.#ready();
       // The next mutation must not wait for this result.
-      return { result: mutations.run(request, options) };
+      return { result: mutations.run(request, options), stored: mutations.stored() };
     });
+    const lacksEngine = this.device?.session.shown.engine === undefined;
+    if (lacksEngine) void this.#earlyMutations?.report(begun.then(({ stored }) => stored));
     const { result } = await this.#bound(begun);
     return await result;
   }
@@ -117,6 +124,7 @@ export class UserClient {
   /** Takes the session out of the client's status at once, although it may take a while to close. */
   leave(): void {
     this.#phase = 'leaving';
+    this.#earlyMutations?.userLeft();
     this.#userDevice?.leave();
   }
 

@@ -6,7 +6,7 @@ import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { collection, defineCollections, json, signedIn, string } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { openApp as openCookieApp } from '../../../together/cookies/app.ts';
-import type { Device } from '../../../world/device.ts';
+import type { Device, Tab } from '../../../world/device.ts';
 import { bundleEarlyClient } from '../../../world/platform/downloads.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
@@ -146,6 +146,16 @@ it.each([
   expect(client.status.get().storage).toBe('opening');
   await world.pass(after - before);
   expect(client.status.get().storage).toBe('ready');
+});
+
+it('V192: a client without a storage leaves no mark in the browser', async () => {
+  await using world = await World.open();
+  const { open } = await openApp(world);
+  const { client, page } = open('served', { storage: undefined });
+
+  await client.preload(titles);
+
+  expect(page.globals.localStorage.length).toBe(0);
 });
 
 it('V192: a returning user costs the server no query, and gets the first result from the device', async () => {
@@ -436,6 +446,60 @@ it('V190: a mutation that waits for the engine stays with the user who made it',
   device.token = ann;
   await client.synced();
   expect((await client.execute(titles)).data).toEqual(titled('mine'));
+});
+
+/** Whether the browser would ask its user before it leaves the page. */
+const asksBeforeLeaving = ({ page }: Tab): boolean =>
+  !page.dispatchEvent(new Event('beforeunload', { cancelable: true }));
+
+it.each(['a first', 'a later'])('V195: on %s visit, a mutation that waits for the engine is reported', async (kind) => {
+  await using world = await World.open();
+  const { server, open, serve, visit } = await openApp(world);
+  if (kind === 'a later') await visit();
+  const tab = open('late');
+  await world.pass(1_000);
+  expect(asksBeforeLeaving(tab)).toBe(false);
+  const isWaiting = [tab.client.status.get().waiting > 0];
+  tab.client.status.subscribe(() => isWaiting.push(tab.client.status.get().waiting > 0));
+
+  const result = tab.client.execute(rename, { title: 'mine' });
+  await world.pass(1_000);
+  expect([tab.client.status.get().waiting, asksBeforeLeaving(tab)]).toEqual([1, true]);
+
+  await serve();
+  expect(await result).toMatchObject(queued);
+  expect(await asAdmin(server, titles)).toEqual(titled('mine'));
+  // An app may let its user leave at any moment in which nothing waits.
+  expect(isWaiting.filter((value, at) => value !== isWaiting[at - 1])).toEqual([false, true, false]);
+  expect(asksBeforeLeaving(tab)).toBe(false);
+});
+
+it('V195: a mutation that has failed for lack of the engine is no longer reported', async () => {
+  await using world = await World.open();
+  const { open } = await openApp(world);
+  const tab = open('missing');
+
+  expect(await tab.client.execute(rename, { title: 'mine' })).toMatchObject(failed);
+
+  await world.pass(100);
+  expect([tab.client.status.get().waiting, asksBeforeLeaving(tab)]).toEqual([0, false]);
+});
+
+it('V195: the next user does not see the early mutation of another, whose caller learns that it failed', async () => {
+  await using world = await World.open();
+  const { server, device, open, serve } = await openApp(world);
+  const tab = open('late');
+  const result = tab.client.execute(rename, { title: 'mine' });
+  await world.pass(100);
+
+  device.token = await tokenOf({ sub: 'bob' });
+  await tab.client.checkUser();
+  expect([tab.client.status.get().waiting, asksBeforeLeaving(tab)]).toEqual([0, true]);
+
+  await serve();
+  expect((await result).errors).toMatchObject([{ extensions: { code: 'UNAUTHENTICATED' } }]);
+  expect(await asAdmin(server, titles)).toEqual(titled('tea'));
+  expect(asksBeforeLeaving(tab)).toBe(false);
 });
 
 it.each(['with', 'without'])('V193: a write %s basedOn replaces what an early answer has shown', async (way) => {
