@@ -110,7 +110,8 @@ export class DeviceClient {
     this.#code = new DeviceCode(given.deviceChunk, ({ DeviceLayer }) => new DeviceLayer(this.#parts, given));
     // The user may take any time to give the key of an encrypted store, and an answer would be old by then.
     this.#firstVisit = storage.encryption ? undefined : given.firstVisit;
-    this.#endFirstVisit = () => given.firstVisit?.end();
+    // A page without a storage, such as one for the sign-in, must leave nothing in the browser.
+    this.#endFirstVisit = () => given.storage && given.firstVisit?.end();
     this.#user = new PresentUser(this.#parts, this.#code, gate, {
       changed: () => this.#showUser(),
       cleared: () => {

@@ -41,7 +41,7 @@ export class FirstVisit {
     this.#allow();
   }
 
-  /** Call it once a session has opened. A page that stores nothing, such as one for the sign-in, leaves no mark. */
+  /** Call it once a session has opened in a lasting storage. */
   end(): void {
     if (!this.#hasEnded) markVisit();
     this.#hasEnded = true;

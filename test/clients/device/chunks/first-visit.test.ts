@@ -155,7 +155,7 @@ it('V192: a client without a storage leaves no mark in the browser', async () =>
 
   await client.preload(titles);
 
-  expect(page.globals.localStorage.length).toBe(0);
+  expect(Object.keys(page.globals.localStorage)).toEqual([]);
 });
 
 it('V192: a returning user costs the server no query, and gets the first result from the device', async () => {
