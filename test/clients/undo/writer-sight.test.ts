@@ -108,6 +108,8 @@ it("H46: a spoke says that it cannot tell what the hub's writer had seen", async
 it('H46: says that it cannot tell what a replica had seen that wrote at the same moment', async () => {
   const { bob, far } = await openSides('a replica');
   const ann = await personAt(far, 'ann');
+  // Ann's write must be the later one in the log, as an earlier one has certainly not seen the mistake.
+  far.link.conditions.latency = [20, 20];
   const [mistake] = await Promise.all([bob.did(note('mistake')), ann.did(note('off'))]);
 
   expect(await bob.undo(mistake)).toEqual([1, 'c note UNCERTAIN']);
