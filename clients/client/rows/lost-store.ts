@@ -52,12 +52,14 @@ export class LostStore {
   /** @throws {StorageError} */
   async load(): Promise<void> {
     const known = this.pages.get();
-    const pages = new Map([...known].filter(([key]) => this.#unsaved.has(key)));
+    const stored = await this.#storage.read(prefix);
+    // The keys are random, so the storage's order would shuffle the pages that are on screen.
+    const pages = new Map([...known].filter(([key]) => this.#unsaved.has(key) || stored.has(key)));
     const take = ([key, text]: readonly [string, unknown]) => {
       const page = known.get(key);
       pages.set(key, page && JSON.stringify(page) === text ? page : JSON.parse(String(text)));
     };
-    await inSlices(each(await this.#storage.read(prefix), take));
+    await inSlices(each(stored, take));
     if (pages.size + known.size > 0) this.pages.set(pages);
   }
 
