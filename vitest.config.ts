@@ -50,7 +50,7 @@ function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration
       testTimeout: Math.max(120_000, scaled(120_000)),
       hookTimeout: 120_000,
       // To transform the source takes longer than most files take to run. All suites and runs share the result.
-      experimental: { fsModuleCache: true },
+      fsModuleCache: true,
       // Vitest waits for one second, which a busy machine may need for anything.
       expect: { poll: { timeout: 20_000 } },
     },

@@ -16,7 +16,7 @@ export function beginningOf(text: string, length: number): string {
 
 export function piecesOf(message: string): readonly string[] {
   const pieces: string[] = [];
-  for (let rest = message; rest !== ''; ) {
+  for (let rest = message; rest !== '';) {
     const text = beginningOf(rest, socketLimits.pieceCharacters);
     rest = rest.slice(text.length);
     pieces.push((rest === '' ? pieceMarks.last : pieceMarks.more) + text);

@@ -8,8 +8,7 @@ export const passPath = 'api/v1/pass';
 
 /** A hub gives passes, and a spoke accepts them. A spoke may name the endpoint at which its hub reads cookies. */
 export type PassAnnouncement =
-  | { readonly site: 'hub' }
-  | { readonly site: 'spoke'; readonly hubEndpoint: string | undefined };
+  { readonly site: 'hub' } | { readonly site: 'spoke'; readonly hubEndpoint: string | undefined };
 
 export const textOfAnnouncement = (announcement: PassAnnouncement): string =>
   announcement.site === 'spoke' && announcement.hubEndpoint ? `spoke ${announcement.hubEndpoint}` : announcement.site;

@@ -4,8 +4,7 @@ import type { Value } from '../replica/values/value.ts';
 
 /** The users to whom a rule applies. `roles`: those who have at least one of these roles. */
 export type Grantee =
-  | { readonly to: 'anyone' | 'signedIn' }
-  | { readonly to: 'roles'; readonly roles: readonly string[] };
+  { readonly to: 'anyone' | 'signedIn' } | { readonly to: 'roles'; readonly roles: readonly string[] };
 
 /** A placeholder for a claim. Its value comes from the token of each request. */
 export class ClaimReference {

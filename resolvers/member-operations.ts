@@ -15,8 +15,7 @@ export type MemberChange = 'add' | 'discard';
 
 /** A field whose members change one by one. */
 export type FieldWithMembers =
-  | Extract<FieldDefinition, { readonly kind: 'setOf' | 'mapOf' }>
-  | (FieldDefinition & { readonly kind: 'json' });
+  Extract<FieldDefinition, { readonly kind: 'setOf' | 'mapOf' }> | (FieldDefinition & { readonly kind: 'json' });
 
 export const takesChange = (change: MemberChange, field: FieldDefinition | undefined): field is FieldWithMembers =>
   field?.kind === 'setOf' || (change === 'discard' && (field?.kind === 'mapOf' || field?.kind === 'json'));

@@ -70,7 +70,7 @@ function bundle(file) {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     // Only modules can be cut down to what is used.
     mainFields: ['module', 'main'],
     conditions: ['module'],

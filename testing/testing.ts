@@ -90,7 +90,7 @@ function siteOf<Collections>(
 
   /** What a job writes may be work for another, and news for the devices. */
   async function settle(): Promise<void> {
-    for (let version: string | undefined; version !== server.version; ) {
+    for (let version: string | undefined; version !== server.version;) {
       version = server.version;
       for (const device of devices) if (device.isOnline) await device.synced();
       await server.runJobs();

@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20.20.2, 24.16.0]
+        node: [26.10.0]
         suite:
           - checks
           - quick
@@ -38,7 +38,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-15, windows-2025]
-        node: [20.20.2, 24.16.0]
+        node: [26.10.0]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:

@@ -14,6 +14,6 @@ jobs:
   package:
     uses: ./.github/workflows/suite.yml
     with:
-      node: "24"
+      node: "26"
       suite: programs test/package/
       newest: true

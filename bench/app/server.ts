@@ -42,7 +42,7 @@ export function dataOf(result: unknown): unknown {
 
 /** Waits until a server has done the work that it put off, such as checkpoints. */
 export async function idle(server: Pick<Server, 'seconds'>, idleSeconds = 0.05): Promise<void> {
-  for (let before = Number.NEGATIVE_INFINITY, now = await server.seconds(); now - before > idleSeconds; ) {
+  for (let before = Number.NEGATIVE_INFINITY, now = await server.seconds(); now - before > idleSeconds;) {
     await sleep(1_200);
     [before, now] = [now, await server.seconds()];
   }

@@ -92,7 +92,7 @@ export async function measureScale(compiled: Compiled, subject: Subject, documen
 /** Waits for the end of work in the background, such as the comparison of checksums after a start, or a checkpoint. */
 export async function untilIdle(server: Child): Promise<void> {
   const milliseconds = 500;
-  for (let share = 1; share > 0.1; ) {
+  for (let share = 1; share > 0.1;) {
     const before = await server.askNumber('cpu');
     await sleep(milliseconds);
     share = ((await server.askNumber('cpu')) - before) / (1_000 * milliseconds);

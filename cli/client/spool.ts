@@ -16,7 +16,7 @@ export async function openSpool(): Promise<FileHandle> {
 
 /** Reads a file from its beginning, and leaves it open. */
 export async function* chunksOf(file: FileHandle): AsyncGenerator<Buffer> {
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(chunkBytes), 0, chunkBytes, position);
     if (bytesRead === 0) return;
     position += bytesRead;

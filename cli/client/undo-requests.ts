@@ -63,7 +63,7 @@ export async function* undoInParts(server: Server, asked: Asked, dryRun: boolean
   const mutation = undoing((await fieldsOf(server))('mutation', 'undoDocuments'), asked);
   const { transaction, collection, whole } = asked;
   let first: number | undefined;
-  for (let isWhole = false; !isWhole; ) {
+  for (let isWhole = false; !isWhole;) {
     try {
       // Without a key, a repetition after a lost answer would report nothing restored.
       const extensions = dryRun ? { dryRun } : { idempotencyKey: randomUUID() };

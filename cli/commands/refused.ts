@@ -80,7 +80,7 @@ const mutation = (field: string, selection = '') => `mutation ($ids: [ID!], $unt
 }`;
 
 async function apply(server: Server, choice: Choice): Promise<number> {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const { outcome } = await server.ask(
       mutation('applyRefusedWrites', '{ applied remaining failedId problem }'),
       choice,
@@ -98,7 +98,7 @@ async function apply(server: Server, choice: Choice): Promise<number> {
 }
 
 async function dismiss(server: Server, choice: Choice): Promise<number> {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const { outcome } = await server.ask(mutation('dismissRefusedWrites'), choice);
     if (typeof outcome !== 'number') throw notUnderstood();
     if (outcome === 0) return count;

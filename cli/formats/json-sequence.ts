@@ -133,7 +133,7 @@ export class SequenceSplitter implements Splitter {
 
   #scan(text: string, indent: number, pieces: Piece[]): void {
     const line = this.#number;
-    for (let start = 0; ; ) {
+    for (let start = 0; ;) {
       if (this.#open === undefined) {
         beginning.lastIndex = start;
         const found = beginning.exec(text);

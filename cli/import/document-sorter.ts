@@ -69,7 +69,7 @@ export class DocumentSorter implements AsyncDisposable {
   async *sorted(): AsyncGenerator<readonly Outgoing[]> {
     const last: Run = { documents: [], blocks: Array.from(this.#blocks(), (block) => async () => block) };
     this.#documents = [];
-    for (let runs = [...this.#runs, last]; ; ) {
+    for (let runs = [...this.#runs, last]; ;) {
       for (const run of runs) if (run.documents.length === 0) run.documents = (await run.blocks.shift()?.()) ?? [];
       runs = runs.filter(({ documents }) => documents.length > 0);
       if (runs.length === 0) return;

@@ -96,7 +96,7 @@ export async function importDocuments(work: Import, progress: Progress): Promise
  * A user pays for each document that is sent, so the parts shrink where many are refused, and grow again where none is.
  */
 async function upsert(work: Import, progress: Progress, batch: readonly Outgoing[]): Promise<void> {
-  for (let start = 0, size = batch.length; start < batch.length; ) {
+  for (let start = 0, size = batch.length; start < batch.length;) {
     const part = batch.slice(start, start + size);
     const error = await refusalOf(work, part);
     size = error === undefined ? size * 2 : Math.ceil(part.length / 2);

@@ -65,7 +65,7 @@ export class Watches {
   /** Makes the views that other watches will need here, also for those that answer meanwhile. */
   *rehearse(others: Watches): Steps<void> {
     const rehearsed = new Set<Entry>();
-    for (let count = -1; count < rehearsed.size; ) {
+    for (let count = -1; count < rehearsed.size;) {
       count = rehearsed.size;
       for (const entry of others.#entries) {
         if (!entry.hasAnswered || rehearsed.has(entry)) continue;

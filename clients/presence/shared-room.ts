@@ -165,7 +165,7 @@ export class SharedRoom {
   async #send(): Promise<void> {
     if (this.#isSending) return;
     this.#isSending = true;
-    for (let attempt = 0; ; ) {
+    for (let attempt = 0; ;) {
       // The wait also lets a component that React mounts twice keep its room.
       await this.#connection.user();
       const { value, offers } = this.#compose();

@@ -126,7 +126,7 @@ export class LocalCopy {
 
   /** Reads all documents that changed since a place of the storage, in steps. @returns the last place */
   async scan(since: unknown, look: (documents: ReadonlyMap<string, Found>) => Promise<void>): Promise<unknown> {
-    for (let place = since; ; ) {
+    for (let place = since; ;) {
       const { storageInstance } = this.#collection;
       const { documents, checkpoint } = await getChangedDocumentsSince(storageInstance, documentsAtOnce, place);
       await look(this.#foundIn(documents));
@@ -156,14 +156,14 @@ export class LocalCopy {
           return { previous, document: { ...previous, _rev, _meta } };
         });
       if (writes.length > 0) await database.lockedRun(() => storage.bulkWrite(writes, context));
-      for (let isAll = false; !isAll; ) isAll = await storageInstance.cleanup(Date.now() - 2 * longAgo);
+      for (let isAll = false; !isAll;) isAll = await storageInstance.cleanup(Date.now() - 2 * longAgo);
     });
   }
 
   /** Changes documents. If the app writes one of them meanwhile, its change is worked out again. */
   async change(ids: readonly string[], next: (id: string, local: Local) => Local): Promise<void> {
     const { storageInstance, database } = this.#collection;
-    for (let rest = ids; rest.length > 0; ) {
+    for (let rest = ids; rest.length > 0;) {
       const found: readonly Row[] = await storageInstance.findDocumentsById([...rest], true);
       const rows = new Map(found.map((row) => [row._id, row]));
       const writes = rest.flatMap((id): BulkWriteRow<{ readonly _id: string }>[] => {

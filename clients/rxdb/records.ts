@@ -29,7 +29,7 @@ export class Records<Data extends object> {
   /** In the order in which they were written. */
   async keys(): Promise<readonly string[]> {
     const keys: string[] = [];
-    for (let place: unknown; ; ) {
+    for (let place: unknown; ;) {
       const { documents, checkpoint } = await getChangedDocumentsSince(
         this.#database.internalStore,
         recordsAtOnce,

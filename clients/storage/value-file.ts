@@ -56,7 +56,7 @@ export class ValueFile {
   }
 
   write(start: number, bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; )
+    for (let done = 0; done < bytes.length;)
       done += writeSync(this.#file, bytes, done, bytes.length - done, start + done);
   }
 

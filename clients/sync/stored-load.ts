@@ -61,7 +61,7 @@ export class StoredLoad {
       (this.#version === undefined) === (begun.length === 0) &&
       this.#stored.size === begun.length &&
       begun.every(({ scope, pieces }) => this.#stored.get(scope.key) === pieces);
-    for (let goesOn = true; goesOn && !isStored(); ) goesOn = await this.#commit(begun, whole.token).catch(() => false);
+    for (let goesOn = true; goesOn && !isStored();) goesOn = await this.#commit(begun, whole.token).catch(() => false);
   }
 
   async #read(base: string | undefined): Promise<readonly Track[]> {

@@ -55,7 +55,7 @@ export async function runSync(run: SyncRun): Promise<void> {
   // The socket opens during a load, and so is ready for what follows.
   if (!run.needsSocket())
     void connection.follow(probes.token, () => ({}), ignore, signal, { user, waiting }).catch(ignore);
-  for (let failures = 0; !signal.aborted; ) {
+  for (let failures = 0; !signal.aborted;) {
     await refusals.passed(failures, signal);
     const outcome = run.needsSocket() ? 'unavailable' : await overHttp(run, refusals);
     failures = outcome === 'advanced' ? 0 : failures + 1;

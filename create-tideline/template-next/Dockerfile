@@ -1,5 +1,5 @@
 # One image with two commands: Tideline by default, and `next start` for the pages. See docker-compose.yml.
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /app
 ENV NEXT_TELEMETRY_DISABLED=1
 COPY package*.json tideline-*.tgz ./
@@ -8,7 +8,7 @@ RUN if [ -f package-lock.json ]; then npm ci; else npm install; fi
 COPY . .
 RUN npm run build && npm prune --omit=dev && rm -rf .next/cache && mv .next /next
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /app
 COPY --from=build /app ./
 # Next.js stores regenerated pages and resized images there.

@@ -1,5 +1,5 @@
 # Tideline with your definitions and the built page. See docker-compose.yml.
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package*.json tideline-*.tgz ./
 # Other package managers leave no package-lock.json.
@@ -7,7 +7,7 @@ RUN if [ -f package-lock.json ]; then npm ci; else npm install; fi
 COPY . .
 RUN npm run build && npm prune --omit=dev
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /app
 COPY --from=build /app ./
 # A new volume takes its owner from the folder at which it is mounted.

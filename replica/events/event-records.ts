@@ -119,7 +119,7 @@ export class EventRecords {
     stored?: ReadonlyMap<string, number>,
   ): Generator<readonly ChunkRecord[]> {
     const countsByBirth = new Map(stored);
-    for (let isFull = sinks.size > 0; isFull; ) {
+    for (let isFull = sinks.size > 0; isFull;) {
       const records: ChunkRecord[] = [];
       let bytes = 0;
       isFull = false;

@@ -26,7 +26,7 @@ export async function copyRecords(
   check?: (key: Buffer, value: Uint8Array) => void,
 ): Promise<void> {
   const read = async (after: Buffer | undefined) => recordsAfter(from, after, to, seedLimits.commitBytes, check);
-  for (let writes = await read(undefined); writes.length > 0; ) {
+  for (let writes = await read(undefined); writes.length > 0;) {
     signal.throwIfAborted();
     // Another thread writes these records while this one reads the next.
     [, writes] = await store.inTurn(() => Promise.all([store.commit(writes), read(writes.at(-1)?.[1])]));

@@ -118,7 +118,7 @@ function* decodeAll(
 }
 
 function* statesIn(table: DocumentTable, collection: string): Generator<StoredState> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const states = table.states(collection, after, logLimits.readBytes);
     yield* states;
     after = states.at(-1)?.[0];
@@ -131,7 +131,7 @@ async function* deltasBeyond(folder: string, store: Store, tables: LmdbTables): 
   const record = new FolderRecord(store, meta, identityIn(folder, meta));
   const log = new LmdbLog(store, meta, logLimits.embeddedLogBytes, tables, record);
   const head = await log.head();
-  for (let { position } = tables; head !== undefined && position < head.position; ) {
+  for (let { position } = tables; head !== undefined && position < head.position;) {
     const entries = await log.read(head.log, position, turnLimits.keysPerTurn);
     for (const entry of entries) yield* deltasOf(entry);
     position = entries.at(-1)?.last ?? head.position;

@@ -282,7 +282,7 @@ class LmdbRecords<Content> implements RecordsByDocument<Content> {
   collections(): readonly string[] {
     const names: string[] = [];
     if (!isWritten(this.use)) return names;
-    for (let start: Buffer = Buffer.alloc(0); ; ) {
+    for (let start: Buffer = Buffer.alloc(0); ;) {
       const [first] = this.#records.getKeys({ start, limit: 1 });
       if (first === undefined) return names;
       const { collection } = documentOfKey(first);

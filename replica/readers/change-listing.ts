@@ -95,7 +95,7 @@ function* walk(
   const { collection } = copy.request;
   const { touches } = past.prefix.documents.indexes;
   let last = after;
-  for (let lookedAt = 0; touches.buildSome(collection, past.prefix); ) {
+  for (let lookedAt = 0; touches.buildSome(collection, past.prefix);) {
     const places = touches.after(collection, last, judgedAtOnce);
     for (const place of places) {
       if (place.position > past.head) return { end: undefined };

@@ -169,7 +169,7 @@ export class Changes {
     if (from === undefined) return undefined;
     const page = new PageOfChanges(from.place);
     const filling = { request, from, token, page, unlogged: token && { digest: request.rule?.unlogged } };
-    for (let place = from.place; ; ) {
+    for (let place = from.place; ;) {
       const outcome = yield* asLongAs(() => this.#state.prefix === prefix, this.#round(filling, place));
       if (outcome === undefined || outcome === 'UNORDERED') return outcome;
       if ('token' in outcome) {

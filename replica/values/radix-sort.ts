@@ -24,7 +24,7 @@ export function sortByBytes(starts: Int32Array, bytes: DataView): void {
       const pivot = bytes.getUint32(middle + 1 + depth);
       let less = from;
       let greater = to;
-      for (let at = from; at < greater; ) {
+      for (let at = from; at < greater;) {
         const start = starts[at] ?? 0;
         const word = bytes.getUint32(start + 1 + depth);
         if (word === pivot) at += 1;

@@ -67,7 +67,7 @@ export const differingPage = (differs: number): Page => ({ note: { differs }, ro
 
 /** @param isAnew whether the device wants all rows */
 export function* changedPages(scope: PagedScope, place: string | undefined, isAnew: boolean): Pages {
-  for (let after = place; ; ) {
+  for (let after = place; ;) {
     const read = yield* changesOf(scope, after);
     const isLast = endsPages(read);
     const mayBegin = !scope.compares || (isAnew && after === undefined) || (isLast && areTiny(read.documents));

@@ -23,7 +23,7 @@ export class InflatedFragments {
   }
 
   receive(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#bytesLeft === 0) this.#readHead(chunk.readUInt8(at++));
       else {
         const taken = Math.min(this.#bytesLeft, chunk.length - at);

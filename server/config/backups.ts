@@ -6,8 +6,7 @@ import { type BucketAddress, formatBucketAddress, parseBucketAddress } from '../
 import { parsedBy } from './kinds.ts';
 
 export type PlaceAddress =
-  | { readonly kind: 'folder'; readonly path: string }
-  | { readonly kind: 'bucket'; readonly bucket: BucketAddress };
+  { readonly kind: 'folder'; readonly path: string } | { readonly kind: 'bucket'; readonly bucket: BucketAddress };
 
 export const describePlace = (address: PlaceAddress): string =>
   address.kind === 'folder' ? address.path : formatBucketAddress(address.bucket);

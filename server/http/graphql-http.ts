@@ -59,9 +59,7 @@ export interface ServerContext {
 
 /** A parsed JSON body, or the error in it. */
 export type Body =
-  | { readonly parameters: Parameters }
-  | { readonly batch: readonly Parameters[] }
-  | { readonly problem: unknown };
+  { readonly parameters: Parameters } | { readonly batch: readonly Parameters[] } | { readonly problem: unknown };
 
 /** The operation of a REST route. */
 export interface RestOperation {

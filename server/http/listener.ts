@@ -96,7 +96,7 @@ async function untilLull(server: Server, nextTurn: () => Promise<void>): Promise
   server.on('connection', accepted);
   const begun = performance.now();
   await nextTurn();
-  for (let waited = 0; waited < shutdownLimits.lullMilliseconds; ) {
+  for (let waited = 0; waited < shutdownLimits.lullMilliseconds;) {
     const before = performance.now();
     hasAccepted = false;
     await nextTurn();

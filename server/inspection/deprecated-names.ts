@@ -54,7 +54,7 @@ export class DeprecatedNames {
     const types = Object.values(schema.getTypeMap());
     for (const type of types) this.#addMembers(type);
     // A filter leads to those of other collections, through references.
-    for (let known = -1; known < this.inputs.size; ) {
+    for (let known = -1; known < this.inputs.size;) {
       known = this.inputs.size;
       for (const type of types.filter(isInputObjectType))
         if (Object.values(type.getFields()).some((one) => this.inputs.has(getNamedType(one.type))))

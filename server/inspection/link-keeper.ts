@@ -89,7 +89,7 @@ export class LinkKeeper implements LinkObserver {
   async #run(): Promise<void> {
     const { timers, logger } = this.#options;
     let hasFailed = false;
-    for (let goesOn = true; goesOn; ) {
+    for (let goesOn = true; goesOn;) {
       goesOn = await wait(timers, linkStatusLimits.lookMilliseconds, this.#stop.signal);
       try {
         await this.#look(goesOn);

@@ -132,8 +132,7 @@ export function isOffline(replica: Replica, spoke: string): boolean {
 
 /** `since` is in milliseconds since 1970, and undefined if the site's record does not tell. */
 export type HubContact =
-  | { readonly kind: 'caughtUp' }
-  | { readonly kind: 'behind'; readonly since: number | undefined };
+  { readonly kind: 'caughtUp' } | { readonly kind: 'behind'; readonly since: number | undefined };
 
 /**
  * P110. Whether a replica of a spoke gets the hub's writes as they happen.

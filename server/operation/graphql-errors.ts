@@ -38,7 +38,7 @@ export const isGraphQLError = (error: unknown): error is GraphQLError =>
 /** The error and its causes: GraphQL wraps what a resolver or a scalar throws, sometimes twice. */
 export function causes(error: unknown): readonly unknown[] {
   const chain: unknown[] = [error];
-  for (let next = error; isGraphQLError(next) && next.originalError != null; ) {
+  for (let next = error; isGraphQLError(next) && next.originalError != null;) {
     next = next.originalError;
     chain.push(next);
   }

@@ -27,7 +27,7 @@ export async function dropOldDepartures(options: DepartureSweepOptions, signal: 
   const { replica, links, timers } = options;
   const longestLag = links.spokes().reduce((most, { lagSeconds }) => Math.max(most, lagSeconds * 1_000), 0);
   const before = timers.now() - longestLag - siteLimits.departureMilliseconds;
-  for (let after: string | undefined; !signal.aborted; ) {
+  for (let after: string | undefined; !signal.aborted;) {
     const records = await recordsAfter(replica, after);
     const last = records.at(-1);
     if (last === undefined) return;

@@ -152,7 +152,7 @@ export class FileSender {
   async #sendBytes(record: AttachmentRecord, attempts: Attempts): Promise<Reception> {
     const { size } = record;
     let offers = 0;
-    for (let offset = size > transferLimits.transferChunkBytes ? size : 0; ; ) {
+    for (let offset = size > transferLimits.transferChunkBytes ? size : 0; ;) {
       const reception = await this.#sendPiece(record, offset, attempts);
       if (reception.kind !== 'PART' || reception.offset === offset || reception.offset > size) return reception;
       const isFarBehind = offset < size && reception.offset < Math.min(offset, size - attempts.pieceBytes);

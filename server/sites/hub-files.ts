@@ -159,7 +159,7 @@ export class HubFiles implements HubAttachments, Disposable {
   async *#bytes(wish: string, start: number, size: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const { retryMilliseconds, fetchRetries } = linkedFileLimits;
     let retries = 0;
-    for (let offset = start; offset < size && !signal.aborted; ) {
+    for (let offset = start; offset < size && !signal.aborted;) {
       try {
         const headers = { range: `bytes=${offset}-` };
         const response = await this.#request(`/${wish}`, { method: 'GET', headers, signal });

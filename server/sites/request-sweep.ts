@@ -91,7 +91,7 @@ function raiseHorizon(writer: DocumentWriter, time: number, isOverdue: boolean):
 }
 
 async function* pagesOf({ replica }: RequestSweepOptions, collection: string, signal: AbortSignal) {
-  for (let after: string | undefined; !signal.aborted; ) {
+  for (let after: string | undefined; !signal.aborted;) {
     const request = { collection, filter: undefined, order: [], first: expiryLimits.batch, after };
     const view = replica.read();
     const { documents } = await replica.turns.inBackground(readPage(view, request)).finally(() => view.close());

@@ -123,7 +123,7 @@ const textOf = (value: unknown): string | undefined => JSON.stringify(value);
 
 /** The text between the quotes. Never splits a surrogate pair, as JSON.stringify would escape the halves. */
 function* stringPieces(text: string, pieceCharacters: number): Generator<string> {
-  for (let from = 0; from < text.length; ) {
+  for (let from = 0; from < text.length;) {
     let to = Math.min(from + Math.max(pieceCharacters, 2), text.length);
     if (to < text.length && /[\uD800-\uDBFF]/.test(text.charAt(to - 1))) to -= 1;
     yield JSON.stringify(text.slice(from, to)).slice(1, -1);

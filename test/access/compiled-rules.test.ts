@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import { anonymous } from '../../access/principal.ts';
@@ -91,8 +91,8 @@ function open({ restricted, rules, who, document, other }: Made<typeof setting>)
 }
 
 describe('compiled rules agree with a naive evaluation of each document', () => {
-  it('on who may read a document, and which of its fields', () => {
-    fc.assert(
+  it('on who may read a document, and which of its fields', async () => {
+    await fc.assert(
       fc.property(setting, (made) => {
         const { writer, naive, shown } = open(made);
         const expected = naive.sees({ _id: 'ann', ...made.document }) ? shown(made.document) : undefined;
@@ -106,8 +106,8 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
     );
   });
 
-  it('on who may create a document, and who may merge into it', () => {
-    fc.assert(
+  it('on who may create a document, and who may merge into it', async () => {
+    await fc.assert(
       fc.property(setting, fc.constantFrom('ann', 'bob'), upserted, (made, id, values) => {
         const { writer, naive, shown, isCounter } = open(made);
         const before = id === 'ann' ? { _id: id, ...made.document } : undefined;
@@ -126,8 +126,8 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
     );
   });
 
-  it('on who may update a document, by which operations on which fields', () => {
-    fc.assert(
+  it('on who may update a document, by which operations on which fields', async () => {
+    await fc.assert(
       fc.property(setting, operations, (made, writes) => {
         const { writer, naive, shown, isCounter } = open(made);
         const before = { _id: 'ann', ...made.document };
@@ -145,8 +145,8 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
     );
   });
 
-  it('on who may remove a document', () => {
-    fc.assert(
+  it('on who may remove a document', async () => {
+    await fc.assert(
       fc.property(setting, (made) => {
         const { writer, naive } = open(made);
         const document = { _id: 'ann', ...made.document };
@@ -158,8 +158,8 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
   });
 });
 
-it('A document that passes without some claims would not be refused if the token had them', () => {
-  fc.assert(
+it('A document that passes without some claims would not be refused if the token had them', async () => {
+  await fc.assert(
     fc.property(condition, fields, fields, principal, principal, (where, document, other, who, others) => {
       const rules = { read: [anyone(where)], create: [], update: [], remove: [] };
       fc.pre(open({ restricted: {}, rules, who, document, other }).writer.get('things', 'ann') !== undefined);

@@ -1,5 +1,5 @@
 /** The proofs by which `tideline check` takes a rule for no wider, against the plain model of rules. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { formulaOfRules, implies } from '../../access/formulas.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
@@ -24,7 +24,7 @@ const combinationsOf = (one: object, other: object): readonly object[] =>
     { children: { none: where } },
   ]);
 
-it('A43: a rule implies itself, and implies another only if that one shows all that it shows', () => {
+it('A43: a rule implies itself, and implies another only if that one shows all that it shows', async () => {
   const law = fc.property(
     condition,
     condition,
@@ -45,5 +45,5 @@ it('A43: a rule implies itself, and implies another only if that one shows all t
     },
   );
 
-  fc.assert(law);
+  await fc.assert(law);
 });

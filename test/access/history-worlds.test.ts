@@ -1,5 +1,5 @@
 /** Two worlds, one reader: sites whose pasts differ only in what a reader may not see give the reader one history. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { historyLimits } from '../../common/limits/history.ts';
 import { scaled } from '../seed.ts';
@@ -41,7 +41,7 @@ const query = `query ($id: ID!, $after: String, $kind: VersionKind, $paths: [Str
 it('H7: a reader cannot tell apart two histories that differ in what the reader may not see', async () => {
   let versions = 0;
   const steps = fc.array(step, { minLength: 10, maxLength: 25 });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     randomReaders,
     fc.subarray(all),
     steps,
@@ -61,7 +61,7 @@ it('H7: a reader cannot tell apart two histories that differ in what the reader 
       }
 
       for (const variables of all.flatMap((id) => [{ id }, { id, ...filter }]))
-        for (let after: unknown = null; after !== false; ) {
+        for (let after: unknown = null; after !== false;) {
           const { nodes, pageInfo } = Object(await worlds.ask(query, { ...variables, after })).data.history;
           versions += nodes.length;
           after = pageInfo.hasNextPage && pageInfo.endCursor;

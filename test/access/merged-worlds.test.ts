@@ -5,7 +5,7 @@
  * section "Rules after a merge".
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
@@ -298,7 +298,7 @@ class World {
 
 it(
   'A15, A22, A23, R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
-  () => {
+  async () => {
     const definitions = fc.constantFrom(
       ...conditions.flatMap((one) => [definitionsBy(one, false), definitionsBy(one, true)]),
     );
@@ -308,7 +308,7 @@ it(
       for (const next of [...beginning, ...history, { do: 'settle' } as const])
         expect(one.play(next)).toEqual(other.play(next));
     });
-    fc.assert(property, { numRuns: scaled(50) });
+    await fc.assert(property, { numRuns: scaled(50) });
   },
   scaled(300_000),
 );

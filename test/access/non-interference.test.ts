@@ -3,7 +3,7 @@
  * bytes through every kind of query. `npm run soak -- access` plays more histories; a failure prints the seed
  * that replays it.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { scaled } from '../seed.ts';
 import { randomReaders } from './random-readers.ts';
@@ -110,7 +110,7 @@ describe('a reader', () => {
     timeout: scaled(300_000),
   }, async () => {
     const steps = fc.array(step, { minLength: 4, maxLength: 24, size: 'max' });
-    const property = fc.asyncProperty(randomReaders, firstWrites, steps, async (reader, writes, history) => {
+    const property = fc.property(randomReaders, firstWrites, steps, async (reader, writes, history) => {
       try {
         await worlds.begin(reader);
         await play(worlds, [...writes, ...history]);

@@ -1,5 +1,5 @@
 /** Random rules as people write them, for a collection `items`, and random readers whom they judge. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';

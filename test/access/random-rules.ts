@@ -1,5 +1,5 @@
 /** Random rules, principals, documents and writes for one collection, in the language of `collections.ts`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   anyone,
   boolean,

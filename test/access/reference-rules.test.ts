@@ -1,5 +1,5 @@
 /** Random rules that follow references, compared with a naive evaluation in three values. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import { rightsByRules } from '../../access/rules.ts';
@@ -74,8 +74,8 @@ function writerOver(all: readonly Folder[], access: object): GuardedWriter {
   return new GuardedWriter(documents, rightsByRules(definitions)(person('ann')), 'ann');
 }
 
-it('A14: a rule allows the same documents one by one as in a list, to read and to remove', () => {
-  fc.assert(
+it('A14: a rule allows the same documents one by one as in a list, to read and to remove', async () => {
+  await fc.assert(
     fc.property(tree, fc.array(folder, { minLength: 4, maxLength: 4 }), (rule, all) => {
       const ids = all.map((_, id) => String(id));
       const allowed = all.flatMap((one, id) => (truthOf(rule, one, all) === 1 ? String(id) : []));

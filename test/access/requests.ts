@@ -1,5 +1,5 @@
 /** Random requests of a reader, through every kind of query. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import { photoIds } from './photos.ts';
 import type { Variables } from './worlds.ts';

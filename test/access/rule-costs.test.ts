@@ -1,5 +1,5 @@
 /** What queries under rules cost, in documents read, and that no way of deciding a join changes a result. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { allRights } from '../../access/rights.ts';
@@ -188,7 +188,7 @@ describe('beside 2,000 issues', () => {
     expect(read).toBeLessThan(4 * 300);
   });
 
-  it('Q3, Q34, Q35, L21: each page is that of the documents which the reader gets one by one', () => {
+  it('Q3, Q34, Q35, L21: each page is that of the documents which the reader gets one by one', async () => {
     const filters = fc.constantFrom<Filter | undefined>(
       undefined,
       eq('author', 'u1'),
@@ -228,6 +228,6 @@ describe('beside 2,000 issues', () => {
         expect(cost(user, told(filter)).found).toEqual(cost(undefined, expected).found);
       },
     );
-    fc.assert(property, { numRuns: scaled(30) });
+    await fc.assert(property, { numRuns: scaled(30) });
   });
 });

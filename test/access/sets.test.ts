@@ -1,5 +1,5 @@
 /** Sets under rules, at two servers that are cut off from their Redis at times. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { membersOf, withMembers, withoutMembers } from '../../clients/connection/sets.ts';
 import { scaled } from '../seed.ts';
@@ -62,7 +62,9 @@ function additionsAfter(start: readonly string[], made: readonly Step[]): Readon
 }
 
 it('D20: after a merge, a set has the members of which no discard saw the addition', async () => {
-  const histories = fc.sample(fc.record({ start: fc.option(members), atA: steps, atB: steps }), scaled(40));
+  const histories = await fc.sample(fc.record({ start: fc.option(members), atA: steps, atB: steps }), {
+    numRuns: scaled(40),
+  });
   const documents = histories.map(
     ({ start }, id) => `{ _id: "h${id}", team: "t" ${start ? `labels: ${JSON.stringify(start)}` : ''} }`,
   );

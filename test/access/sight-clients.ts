@@ -80,7 +80,7 @@ export class SyncedCopy {
   async sync(replica: Replica, first: number): Promise<{ readonly documents: number; readonly removed: number }> {
     const from = this.told.length;
     this.reads = 0;
-    for (let hasMore = true; hasMore; ) hasMore = await this.readPage(replica, first);
+    for (let hasMore = true; hasMore;) hasMore = await this.readPage(replica, first);
     const pages = this.told.slice(from);
     return {
       documents: pages.flatMap(({ documents }) => documents).length,

@@ -72,7 +72,7 @@ describe('changes', () => {
     ].flatMap((one) => [one, put('issues', 'large 9', { rank: 9 })]);
     const meanwhile = () => write(...writes.splice(0, 1));
 
-    for (let hasMore = true; hasMore || writes.length > 0; ) {
+    for (let hasMore = true; hasMore || writes.length > 0;) {
       hasMore = await copy.readPage(api.replica, 150, meanwhile);
       await meanwhile();
     }

@@ -1,6 +1,6 @@
 /** Random histories in which a reader gains and loses documents through memberships, on one replica. */
 import { existsSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../access/rules.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
@@ -112,7 +112,7 @@ const anotherTenant = [
 describe('a reader under a rule that follows references', () => {
   it('A18, A19, Q40, Q41, Q42, Q44, Q45, Q46: has right copies, never begins anew, and cannot tell apart two worlds', async () => {
     const steps = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
-    const property = fc.asyncProperty(ruleName, hasMasks, steps, async (name, masks, history) => {
+    const property = fc.property(ruleName, hasMasks, steps, async (name, masks, history) => {
       const { seen, told } = await play(name, masks, history, { instead: (write) => [write], others: anotherTenant });
 
       // Workspaces and memberships decide what the reader sees.
@@ -137,7 +137,7 @@ describe('a reader under a rule that follows references', () => {
       'issues(where: { comments: { some: { budget: { gte: 1 } } } }) { nodes { _id budget } }',
       'commentsAggregate(groupBy: [rank]) { groups { count } }',
     ];
-    const property = fc.asyncProperty(ruleName, fc.array(transactions, { minLength: 12 }), async (name, history) => {
+    const property = fc.property(ruleName, fc.array(transactions, { minLength: 12 }), async (name, history) => {
       const definitions = trackerWith(name, true);
       const rightsOf = rightsByRules(definitions);
       const options = { rightsOf, turnMilliseconds: Number.POSITIVE_INFINITY, ...(parentFolder && { parentFolder }) };

@@ -1,5 +1,5 @@
 /** Random histories in which a reader gains and loses documents through memberships, on two replicas. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type OpenReplica, openOnRedis, twoFolders } from '../replica/replicas.ts';
 import { scaled } from '../seed.ts';
@@ -29,7 +29,7 @@ it('Q42, Q45: a reader goes on with its token at the other replica, also after t
   await commit(a.replica, beginning);
   // A replica keeps the history of what it was asked for.
   for (const copy of allRights.flatMap(syncedCopies)) await copy.sync(b.replica, 10);
-  const property = fc.asyncProperty(steps, steps, async (early, late) => {
+  const property = fc.property(steps, steps, async (early, late) => {
     const [synced, lives] = [allRights.flatMap(syncedCopies), allRights.flatMap(liveCopies)];
     for (const history of [early, late]) {
       await b.close();
@@ -66,7 +66,7 @@ it('Q43, R1, R2: a reader has right copies while its replica is cut off, and aft
   await commit(a.replica, beginning);
   const [synced, lives] = [allRights.flatMap(syncedCopies), allRights.flatMap(liveCopies)];
   for (const live of lives) live.connect(a.replica);
-  const property = fc.asyncProperty(steps, steps, async (apart, together) => {
+  const property = fc.property(steps, steps, async (apart, together) => {
     for (const history of [apart, together]) {
       if (history === apart) {
         proxy.cut();

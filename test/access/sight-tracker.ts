@@ -1,5 +1,5 @@
 /** A small issue tracker under rules that follow references, and random histories of writes to it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Rights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';

@@ -76,7 +76,7 @@ export class Receiver implements AsyncDisposable {
   async missing(replica: ReplicaProcess): Promise<readonly string[]> {
     const tickets = [...(await readAll(replica, 'tickets'))].map(([id, { number }]) => `${id} ${number}`);
     const missing = tickets.filter((one) => !this.#tickets.has(one));
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const response = await fetch(`${replica.url}/events/tickets?after=${after}`);
       const lines = (await response.text()).split('\n').slice(0, -1);
       if (!response.ok) return [...missing, `the feed, which answers with ${response.status}`];

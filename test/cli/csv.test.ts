@@ -309,7 +309,7 @@ describe('an export', () => {
       fc.dictionary(key, single, { maxKeys: 2 }),
     );
     const document = fc.tuple(text, fc.dictionary(key, value, { maxKeys: 3 }), text);
-    const property = fc.asyncProperty(fc.array(document, { maxLength: 4 }), fc.boolean(), async (parts, isDefined) => {
+    const property = fc.property(fc.array(document, { maxLength: 4 }), fc.boolean(), async (parts, isDefined) => {
       const documents = parts.map(([_id, fields, name]) =>
         JSON.parse(JSON.stringify({ _id, ...fields, ...(isDefined && { name }) })),
       );

@@ -1,5 +1,5 @@
 /** What `npx tideline check` says about the difference between two schemas. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findBreakingChanges } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { type Change, definitionChanges } from '../../cli/check/definition-changes.ts';
@@ -162,8 +162,8 @@ function validSchema(fields: Fields) {
   }
 }
 
-it('calls a change additive only if graphql-js finds nothing that breaks clients, deprecated fields aside', () => {
-  fc.assert(
+it('calls a change additive only if graphql-js finds nothing that breaks clients, deprecated fields aside', async () => {
+  await fc.assert(
     fc.property(someFields, someFields, (one, other) => {
       const [before, after] = [validSchema(one), validSchema(other)];
       fc.pre(before !== undefined && after !== undefined);

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { Server } from '../../cli/client/server.ts';
 import { pageReaderOf } from '../../cli/export/export-collection.ts';
@@ -183,7 +183,7 @@ it('every value of a file reads back through its proposed definition', async () 
   const cases = [];
   {
     await using undefinedServer = await openServer({ DATA_DIR });
-    for (const [at, { ending, content, rows }] of fc.sample(samples, { seed, numRuns: scaled(24) }).entries()) {
+    for (const [at, { ending, content, rows }] of (await fc.sample(samples, { seed, numRuns: scaled(24) })).entries()) {
       const path = join(folder.path, `${at}.${ending}`);
       await writeFile(path, content);
       await using source = await openSource(path);

@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import type { Item } from '../../cli/client/reading.ts';
@@ -36,7 +36,7 @@ const ids = fc.array(fc.option(fc.constantFrom('a', 'ab', 'b', 'c\n"', 'é', '\u
 
 it('Q81: sorts by _id and then by line, however few documents fit into memory', async () => {
   await fc.assert(
-    fc.asyncProperty(ids, fc.constantFrom(1_000, 5_000, 1e6), async (all, runBytes) => {
+    fc.property(ids, fc.constantFrom(1_000, 5_000, 1e6), async (all, runBytes) => {
       const documents = all.map(
         (id, number): Outgoing => ({ number, id: id ?? `new ${-number}`, hasNewId: !id, json: `${number}` }),
       );
@@ -75,7 +75,7 @@ it.each([
   const sorts = fc.constantFrom(undefined, littleMemory, commandLimits.importRunBytes);
   const lines = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'no id', 'damaged'), { maxLength: 30, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(lines, sorts, fc.array(fc.nat(3), { maxLength: 3 }), async (all, sortBytes, stops) => {
+    fc.property(lines, sorts, fc.array(fc.nat(3), { maxLength: 3 }), async (all, sortBytes, stops) => {
       const items = all.map((line, at): Item => {
         const document = line === 'no id' ? {} : { _id: line };
         return { number: at + 1, content: line === 'damaged' ? { problem: line } : { document } };

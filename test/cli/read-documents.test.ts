@@ -113,7 +113,7 @@ it('returns the same documents in each form and encoding, however they are cut i
     encoding: fc.constantFrom<BufferEncoding>('utf8', 'utf16le'),
     chunkBytes: fc.integer({ min: 1, max: 30 }),
   });
-  const property = fc.asyncProperty(documents, layout, async (all, { indent, end, encoding, chunkBytes }) => {
+  const property = fc.property(documents, layout, async (all, { indent, end, encoding, chunkBytes }) => {
     const wanted = all.map((document) => JSON.parse(JSON.stringify(document)));
     const print = (json: unknown) => JSON.stringify(json, null, indent);
     const forms = [
@@ -277,9 +277,9 @@ it.each([
   ]);
 });
 
-it('reads the doubles and integers that an export writes unchanged', () => {
+it('reads the doubles and integers that an export writes unchanged', async () => {
   const number = fc.oneof(fc.double({ noNaN: true, noDefaultInfinity: true }), fc.maxSafeInteger());
-  fc.assert(
+  await fc.assert(
     fc.property(number, (value) => {
       expect(parseExactly(stringifyExactly({ value }))).toEqual({ value: Object.is(value, -0) ? 0 : value });
     }),

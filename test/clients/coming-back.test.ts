@@ -49,7 +49,7 @@ class Keeper {
       url,
       webSocketImpl: WebSocket,
       retryAttempts: 1_000,
-      retryWait: () => new Promise(setImmediate),
+      retryWait: () => new Promise((resolve) => setImmediate(resolve)),
       shouldRetry: () => true,
       on: {
         opened: (socket) => {

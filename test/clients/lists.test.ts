@@ -43,7 +43,7 @@ function socketClient(cut: (lose: () => void) => void) {
     url: server.socketUrl,
     webSocketImpl: WebSocket,
     retryAttempts: 100,
-    retryWait: () => new Promise(setImmediate),
+    retryWait: () => new Promise((resolve) => setImmediate(resolve)),
     shouldRetry: () => true,
     on: { opened: (socket) => socket instanceof WebSocket && cut(() => socket.terminate()) },
   });

@@ -1,5 +1,5 @@
 /** No request makes the server answer with an internal error, over any protocol: it is executed or refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
@@ -152,11 +152,11 @@ const anyChoices = fc.array(fc.nat(9_999), { size: 'max', maxLength: 600 });
 
 function check(ask: (choose: Choose) => Promise<unknown>) {
   return fc.assert(
-    fc.asyncProperty(anyChoices, async (numbers) => {
+    fc.property(anyChoices, async (numbers) => {
       await ask(chooseBy(numbers));
     }),
     // A counterexample that is not the shortest is worth more than a time-out of the test.
-    { numRuns: scaled(75), interruptAfterTimeLimit: scaled(50_000), markInterruptAsFailure: true },
+    { numRuns: scaled(75), plugins: [fc.interruptAfterTimeLimit(scaled(50_000), { failOnInterrupt: true })] },
   );
 }
 

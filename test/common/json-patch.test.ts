@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { patchBetween, patched } from '../../common/json-patch.ts';
 import { scaled, seed } from '../seed.ts';
@@ -20,13 +20,13 @@ describe('a JSON patch', () => {
     ['value', json],
     ['list with equal items', fc.array(fc.nat(12), { maxLength: 30, size: 'max' })],
     ['list of rows', fc.array(fc.record({ id: fc.nat(9), value: json }))],
-  ])('leads from any %s to any other, and changes neither', (_, values) => {
+  ])('leads from any %s to any other, and changes neither', async (_, values) => {
     const property = fc.property(values.map(frozen), values.map(frozen), (before, after) => {
       expect(patched(before, frozen(patchBetween(before, after)))).toStrictEqual(after);
       expect(patchBetween(before, frozen(before))).toEqual([]);
     });
 
-    fc.assert(property, { seed, numRuns: scaled(1_000) });
+    await fc.assert(property, { seed, numRuns: scaled(1_000) });
   });
 
   it.each<[string, (id: number) => object]>([
@@ -34,7 +34,7 @@ describe('a JSON patch', () => {
     ['nodes', (id) => ({ node: { id } })],
     ['no ids', (id) => ({ title: `row ${id}` })],
     ['equal items', (id) => ({ done: id % 3 === 0 })],
-  ])('costs only the changed item in a list with %s', (_, item) => {
+  ])('costs only the changed item in a list with %s', async (_, item) => {
     const list = Array.from({ length: 200 }, (_, id) => item(id));
     const property = fc.property(fc.nat(199), fc.nat(199), (from, to) => {
       const steps = (after: unknown) => patchBetween(list, after).length;
@@ -45,7 +45,7 @@ describe('a JSON patch', () => {
       expect(steps([...list.slice(1), item(200)])).toBeLessThanOrEqual(2);
     });
 
-    fc.assert(property, { seed, numRuns: scaled(50) });
+    await fc.assert(property, { seed, numRuns: scaled(50) });
   });
 
   it('moves and edits a row, and shares the others', () => {

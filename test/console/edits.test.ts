@@ -1,5 +1,5 @@
 /** The console's edits of documents, against a real replica. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Change, changesOf, operationOf, type Stored } from '../../console/src/document/edits/changes.ts';
 import { editOf, rebased, settled, withDraft, withInput } from '../../console/src/document/edits/edit.ts';
@@ -124,7 +124,12 @@ describe.each([
   ['with a definition', 'products', fieldsOfProduct],
   ['without a definition', 'loose', fc.dictionary(key, anything, { ...plain, maxKeys: 6 })],
 ])('an edit of a document %s', (_, name, fields: fc.Arbitrary<JsonMap>) => {
-  const cases = fc.record({ first: fields, mine: fields, theirs: fields, choices: fc.infiniteStream(fc.nat(5)) });
+  const cases = fc.record({
+    first: fields,
+    mine: fields,
+    theirs: fields,
+    choices: fc.iterator(fc.nat(5), { minLength: Infinity }),
+  });
 
   async function begin(first: JsonMap, choices: Iterator<number>) {
     const document = documentOf(name, `d${count++}`);
@@ -138,7 +143,7 @@ describe.each([
   }
 
   it('gives the edited value, and keeps each counter that has a number a counter', async () => {
-    const property = fc.asyncProperty(cases, async ({ first, mine, choices }) => {
+    const property = fc.property(cases, async ({ first, mine, choices }) => {
       const { document, base, edited } = await begin(first, choices);
       const draft = edited(mine);
 
@@ -156,7 +161,7 @@ describe.each([
   });
 
   it('follows the edit of another: it keeps all of theirs that it does not clash with, and then gives its value', async () => {
-    const property = fc.asyncProperty(cases, async ({ first, mine, theirs, choices }) => {
+    const property = fc.property(cases, async ({ first, mine, theirs, choices }) => {
       const { document, base, edited } = await begin(first, choices);
       const edit = withDraft(editOf(base), edited(mine));
       const theirChanges = changesOf(base, edited(theirs), document.field);
@@ -165,7 +170,7 @@ describe.each([
       const newer = await document.read();
       const merged = rebased(edit, newer, document.field);
       const yielding = merged.clashes.reduce((left, path) => settled(left, path, 'theirs'), merged);
-      const chosen = choices.next().value < 3 ? merged : yielding;
+      const chosen = (choices.next().value ?? 0) < 3 ? merged : yielding;
       await document.save(changesOf(newer, chosen.draft, document.field), newer.token);
 
       expect((await document.read()).value).toEqual(editable(chosen.draft, document.field));

@@ -1,5 +1,5 @@
 /** The parts of the console's table and conflicts that need no browser. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { choosingCreator, type Unsettled, type Variant } from '../../console/src/conflicts/unsettled.ts';
 import { conditionsOf, type FieldsByPath, filterOf } from '../../console/src/data/conditions.ts';
@@ -7,9 +7,9 @@ import type { Filter } from '../../console/src/data/query.ts';
 import { ScrollScale } from '../../console/src/data/scroll-scale.ts';
 
 describe('the scale of the scroll bar', () => {
-  it('reaches both ends of any table, in order, within the height that Firefox allows', () => {
+  it('reaches both ends of any table, in order, within the height that Firefox allows', async () => {
     const share = fc.double({ min: 0, max: 1, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(100_000_000), share, share, (rows, one, other) => {
         const scale = new ScrollScale(34 * rows, 600);
         const offsetAt = (part: number) => scale.offsetAt(Math.round(part * scale.greatestTop));

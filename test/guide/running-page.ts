@@ -173,13 +173,8 @@ export async function startProgram(
     language === 'sh'
       ? ['bash', ['-eu', file]]
       : [process.execPath, ['--import', pathToFileURL(join(root, 'node_modules/tsx/dist/loader.mjs')).href, file]];
-  // Node 20 has no global WebSocket; browsers and later versions have one.
-  const prelude =
-    text.includes('WebSocket') || text.includes('graphql-ws')
-      ? `import { WebSocket as implementation } from '${join(root, 'node_modules/ws/wrapper.mjs')}'; globalThis.WebSocket ??= implementation;\n`
-      : '';
   await symlink(join(root, 'test/clients/node_modules'), join(folder, 'node_modules'));
-  await writeFile(file, language === 'sh' ? text : `${prelude}${text}`);
+  await writeFile(file, text);
   return startChild(command, args, { cwd: root, env: { ...process.env, ...settings } });
 }
 

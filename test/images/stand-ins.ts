@@ -15,8 +15,8 @@ interface StandIn {
 }
 
 const standIns: Readonly<Record<string, StandIn>> = {
-  'node:24-bookworm-slim': {
-    conda: programs.node24.conda,
+  'node:26-bookworm-slim': {
+    conda: programs.node26.conda,
     // conda-forge's OpenSSL would look for its settings where it was installed, which the user `node` may not read.
     instructions: 'RUN useradd --uid 1000 --create-home node\nENV OPENSSL_CONF=/dev/null',
   },

@@ -56,7 +56,7 @@ async function expectTypedAndLive({ path, url }: { path: string; url: string }, 
   const { fields = {}, type } = (await loadDefinitions(join(path, 'collections.ts'))).get(name) ?? {};
   const selection = `nodes { _id ${selectionOf(fields)} }`;
   const nodes: Row[] = [];
-  for (let after: unknown, hasNextPage = true; hasNextPage; ) {
+  for (let after: unknown, hasNextPage = true; hasNextPage;) {
     const page = `query ($after: String) { page: ${name}(first: 1000, after: $after) { ${selection} pageInfo { hasNextPage endCursor } } }`;
     const { data, errors } = await clientOf(url).ask(page, { after });
     expect(errors).toEqual([]);

@@ -43,7 +43,7 @@ const tarballName = `${packageFile.name}-${packageFile.version}.tgz`;
  * Users install the package and the templates without a lock file. In tests, npm resolves their ranges as on this day,
  * so that another project's release cannot fail a run. Move the day forward when you pin a later release.
  */
-const pinnedDay = '2027-01-01';
+const pinnedDay = '2027-01-08';
 
 /** With TEST_NEWEST, npm installs what users get today. */
 export const isPinned = !process.env.TEST_NEWEST;
@@ -118,7 +118,7 @@ export async function bytesIn(folder: string): Promise<number> {
 
 /** @returns the path of Node in this major version */
 export function nodeBinary(major: number): string {
-  if (major === 20 || major === 22 || major === 24) return program(`node${major}`);
+  if (major === 26) return program('node26');
   throw new Error(`add Node ${major} to test/servers/programs.ts`);
 }
 

@@ -1,4 +1,4 @@
-/** The package in an app that has the newest major versions of graphql and Vitest, on Node 24. */
+/** The package in an app that has the newest major versions of graphql and Vitest. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildClientSchema, buildSchema, findBreakingChanges, getIntrospectionQuery } from 'graphql';
@@ -7,7 +7,6 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { blockOf } from '../guide/pages.ts';
 import { type Child, startChild } from '../servers/child.ts';
-import { program } from '../servers/programs.ts';
 import { eventually } from '../servers/wait.ts';
 import { type App, emptyFolder, installed, installMilliseconds, isPinned, npmInstall, run } from './installed.ts';
 
@@ -20,7 +19,7 @@ export default defineCollections(
   {
     extend(builder) {
       builder.queryField('versions', (t) =>
-        t.intList({ resolve: () => [versionInfo.major, Number.parseInt(process.versions.node)] }));
+        t.intList({ resolve: () => [versionInfo.major] }));
       builder.mutationField('buy', (t) =>
         t.int({ resolve() { throw new GraphQLError('none left', { extensions: { code: 'SOLD_OUT' } }); } }));
     },
@@ -48,7 +47,7 @@ beforeAll(async () => {
   await writeFile(join(app.path, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
   await writeFile(join(app.path, 'collections.ts'), definitions);
   await npmInstall(app.path, (await installed()).tarball);
-  server = startChild(program('node24'), [tideline], { cwd: app.path, env: { PORT: '0', LOG_LEVEL: 'warn' } });
+  server = startChild(process.execPath, [tideline], { cwd: app.path, env: { PORT: '0', LOG_LEVEL: 'warn' } });
   await server.said('/graphql\n');
   url = /http:\S+\/graphql/.exec(server.lastWords)?.[0] ?? '';
   await eventually('the server is ready', async () => (await fetch(new URL('/health/ready', url))).ok);
@@ -64,13 +63,13 @@ async function ask(query: string, variables = {}) {
 }
 
 const node = async (...args: string[]) =>
-  (await run(program('node24'), args, { cwd: app.path, env: { NO_COLOR: '1' } })).stdout;
+  (await run(process.execPath, args, { cwd: app.path, env: { NO_COLOR: '1' } })).stdout;
 
 const upsert = 'mutation ($note: NoteInput!) { upsertNote(note: $note, clientMutationId: "m") { clientMutationId } }';
 const refusalOf = (argument: string) => ({ errors: [{ extensions: { code: 'BAD_USER_INPUT', argument } }] });
 
 it("Custom resolvers run with the app's graphql, and their errors keep their codes", async () => {
-  expect(await ask('{ versions }')).toMatchObject({ data: { versions: [17, 24] } });
+  expect(await ask('{ versions }')).toMatchObject({ data: { versions: [17] } });
   expect(await ask('mutation { buy }')).toMatchObject({ errors: [{ extensions: { code: 'SOLD_OUT' } }] });
 });
 

@@ -4,22 +4,13 @@ import { readdir, readFile, realpath, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createClient } from 'graphql-ws';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { resumablePath } from '../../uploads/records/attachments.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
-import {
-  cloneInto,
-  createApp,
-  emptyFolder,
-  installed,
-  installMilliseconds,
-  nodeBinary,
-  npmInstall,
-  run,
-} from './installed.ts';
+import { cloneInto, createApp, emptyFolder, installed, installMilliseconds, npmInstall, run } from './installed.ts';
 
 beforeAll(installed, installMilliseconds);
 
@@ -154,10 +145,8 @@ it('An installation from Git has the files of one from the tarball, and serves l
   await seeLiveEvent(process.execPath, app.path);
 });
 
-describe.each([20, 22, 24])('On Node %i', (major) => {
-  it('the package from the tarball serves live events, and writes only into its data folder', async () => {
-    await using app = await createApp();
-    await seeLiveEvent(nodeBinary(major), app.path);
-    expect(await readdir(app.path)).toEqual(['data', 'node_modules']);
-  });
+it('The package from the tarball serves live events, and writes only into its data folder', async () => {
+  await using app = await createApp();
+  await seeLiveEvent(process.execPath, app.path);
+  expect(await readdir(app.path)).toEqual(['data', 'node_modules']);
 });

@@ -59,7 +59,7 @@ export async function loadRelease(commit: DeviceRelease = '0697735b'): Promise<R
     packages: 'external',
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
   });
   const program = await import(outfile);
   return {

@@ -14,7 +14,7 @@ import {
   SignatureKind,
   SymbolFlags,
   type Type,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 import { entriesOf } from './surface.ts';
 
 type Step = readonly [name: string, type: Type | undefined];
@@ -45,7 +45,7 @@ export class ExportedTypes implements Disposable {
     const files = entries.map(({ source }) => join(root, source));
     const compilerOptions = { typeRoots: [join(root, 'node_modules/@types')] };
     writeFileSync(path, JSON.stringify({ extends: join(root, 'tsconfig.json'), compilerOptions, include: [], files }));
-    const project = this.#api.updateSnapshot({ openProjects: [path] }).getProject(path);
+    const project = this.#api.createSnapshot({ openProjects: [path] }).getConfiguredProject(path);
     if (!project) throw new Error(`the compiler cannot open ${root}`);
     this.#checker = project.checker;
     for (const { entry, source } of entries) {

@@ -1,5 +1,5 @@
 /** Replicas on a real Redis that keep their snapshots in a bucket. docs/internals/snapshots-in-a-bucket.md. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bucketLimits } from '../../common/limits/snapshots.ts';
 import { encodeDocument } from '../../replica/codec/document-codec.ts';
@@ -272,7 +272,7 @@ describe('snapshots in a bucket', () => {
       { name: 'mail', collections: ['cars'], before: false, isPulled: true, keptBytes: 6_000 },
     ]);
     const writes = fc.tuple(fc.constantFrom('boats', 'cars'), fc.nat(40), fc.nat(2));
-    for (const [collection, number, kind] of fc.sample(writes, { seed, numRuns: 200 })) {
+    for (const [collection, number, kind] of await fc.sample(writes, { seed, numRuns: 200 })) {
       const key = { key: newSecret(random), fingerprint: '0'.repeat(8) };
       const transaction = number < 4 ? await a.replica.beginOnce(key) : a.replica.begin();
       if ('token' in transaction) throw new Error('the key is new');
@@ -318,7 +318,7 @@ describe('snapshots in a bucket', () => {
     const reused = new Set<string>();
 
     await fc.assert(
-      fc.asyncProperty(plans, fc.integer({ min: 1, max: 12 }), async (plan, chunkDocuments) => {
+      fc.property(plans, fc.integer({ min: 1, max: 12 }), async (plan, chunkDocuments) => {
         const [bucket, prefix] = [new MemoryBucket(), empty()];
         let before: Generation | undefined;
         for (const { between, during } of plan) {

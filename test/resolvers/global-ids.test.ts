@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { decodeGlobalId, encodeGlobalId } from '../../resolvers/global-ids.ts';
@@ -8,8 +8,8 @@ const ids = fc.string({ unit: 'binary', minLength: 1 }).filter((id) => !/\p{Cs}/
 const named = fc.record({ view: fc.constantFrom('document' as const, 'typed' as const), collection: names, id: ids });
 
 describe('global ids', () => {
-  it('contain view, collection and id, and are safe in a URL', () => {
-    fc.assert(
+  it('contain view, collection and id, and are safe in a URL', async () => {
+    await fc.assert(
       fc.property(named, (parts) => {
         const id = encodeGlobalId(parts);
         expect(id).toMatch(/^[A-Za-z0-9_-]+$/);
@@ -25,8 +25,8 @@ describe('global ids', () => {
     expect(decodeGlobalId(encodeGlobalId({ ...parts, id: 'x'.repeat(documentLimits.idBytes + 1) }))).toBeUndefined();
   });
 
-  it('are unique: each document has one in each view, and no other text stands for it', () => {
-    fc.assert(
+  it('are unique: each document has one in each view, and no other text stands for it', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const decoded = decodeGlobalId(text);
         expect(decoded === undefined || encodeGlobalId(decoded) === text).toBe(true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
@@ -39,7 +39,7 @@ describe('L70: long lists', () => {
   it('promise no more items together than the limit, and all come to their end', async () => {
     const lengths = fc.array(fc.integer({ min: 1_000, max: queryLimits.pageSize }), { minLength: 6, maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(lengths, async (lengths) => {
+      fc.property(lengths, async (lengths) => {
         const { promised, complete } = lists();
         const completed = await Promise.all(lengths.map(complete));
         expect(completed.map((items) => [items.length, items.every((item, index) => item === index)])).toEqual(

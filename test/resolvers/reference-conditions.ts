@@ -1,7 +1,7 @@
 /**
  * Random filters over two collections that refer to each other, and what they mean, from the words of the API alone.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, collection, defineCollections, float, int, reference, signedIn } from '../../definitions/language.ts';
 import { valueAt } from '../../replica/crdt/document.ts';

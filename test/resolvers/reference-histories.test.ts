@@ -3,7 +3,7 @@
  * every transaction.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { GuardedReplica } from '../../access/live/guarded-replica.ts';
@@ -248,7 +248,7 @@ describe('live queries and aggregates that follow references', () => {
     async () => {
       let resumed = 0;
       await assertHistories(
-        fc.asyncProperty(histories, async ({ asked: query, happenings }) => {
+        fc.property(histories, async ({ asked: query, happenings }) => {
           resumed += await run(query, happenings);
         }),
       );

@@ -1,5 +1,5 @@
 /** Large requests are interrupted wherever they can be, while others write. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { getIntrospectionQuery, graphqlSync } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { applyEvent, type LiveEvent } from '../../examples/live-list.ts';
@@ -70,7 +70,7 @@ describe('large requests', () => {
     ],
   ])('L65: show the version at which they began, however often they are interrupted: %s', async (_, query) => {
     await fc.assert(
-      fc.asyncProperty(writes, async (meanwhile) => {
+      fc.property(writes, async (meanwhile) => {
         const { data: expected } = await api.answer(query);
         let isAnswered = false;
         const answer = api.answer(query).finally(() => {
@@ -100,7 +100,7 @@ describe('large requests', () => {
     const [order, ids] = ['orderBy: [{ path: "age" }]', '{ _id }'];
     const events = `initial inserted { index node ${ids} } removed { index } moved { from to }`;
     await fc.assert(
-      fc.asyncProperty(writes, async (meanwhile) => {
+      fc.property(writes, async (meanwhile) => {
         const opening = api.subscribe(`subscription { documents(collection: "people", ${order}) { ${events} } }`);
         for (const one of meanwhile) await write(...one);
         await using watched = await opening;

@@ -19,7 +19,7 @@ export function bundled(file: string): string {
     packages: 'external',
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     write: false,
   });
   mkdirSync(outdir, { recursive: true });

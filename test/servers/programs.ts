@@ -60,9 +60,9 @@ export const programs = {
     others: [18, 17, 16, 15, 14].map((version) => `/usr/lib/postgresql/${version}/bin/postgres`),
   },
   weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
-  node20: { conda: 'nodejs=20.20.2', condaFile: 'node', variable: 'TEST_NODE_20' },
-  node22: { conda: 'nodejs=22.22.3', condaFile: 'node', variable: 'TEST_NODE_22' },
+  // The benchmarks' peer Zero 1.9 runs on it.
   node24: { conda: 'nodejs=24.16.0', condaFile: 'node', variable: 'TEST_NODE_24' },
+  node26: { conda: 'nodejs=26.10.0', condaFile: 'node', variable: 'TEST_NODE_26' },
   promtool: { debian: 'prometheus', brew: 'prometheus' },
   actionlint: { conda: 'actionlint=1.7.12', brew: 'actionlint' },
   openssl: { debian: 'openssl', brew: 'openssl' },

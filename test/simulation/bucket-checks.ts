@@ -84,7 +84,7 @@ export class BucketChecks {
     const from = world.oracle.position;
     const garbage = new Set(store?.keys);
     const until = world.scheduler.now + settleMilliseconds;
-    for (let problem = this.#unsettled(store, from, garbage); problem; ) {
+    for (let problem = this.#unsettled(store, from, garbage); problem;) {
       if (world.scheduler.now > until) return world.violation('bucket', `healed, and ${problem}`);
       const machine = world.machines.find(({ serving }) => serving?.replica.status.connected);
       if (machine?.serving) await world.until(write(world, machine, machine.serving, 'plain'));

@@ -100,7 +100,7 @@ export class SimulatedBucket {
       get: (key) => this.#request(process, () => this.#shown(key)),
       delete: (keys) => this.#request(process, () => this.#delete(keys)),
       async *list(prefix) {
-        for (let after: string | undefined = ''; after !== undefined; ) {
+        for (let after: string | undefined = ''; after !== undefined;) {
           const objects: readonly BucketObject[] = await page(prefix, after);
           yield* objects;
           after = objects[keysOfPage - 1]?.key;

@@ -7,4 +7,4 @@ for (const seed of seeds) {
   const { trace: _, ...report } = await runSchedule(seed, false);
   process.send?.(report);
 }
-process.disconnect();
+process.disconnect?.();

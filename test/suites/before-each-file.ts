@@ -1,6 +1,6 @@
 /** Vitest runs this before each test file. */
 import { statSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, expect, inject, vi } from 'vitest';
 import { scaled, seed, times } from '../seed.ts';
 import { FailureGuard } from '../servers/failure-guard.ts';

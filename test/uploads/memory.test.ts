@@ -142,7 +142,7 @@ const sampleMilliseconds = 250;
 async function peakDuring({ url }: Process, work: Promise<unknown>): Promise<number> {
   const ended = Promise.allSettled([work]).then(() => true);
   let peak = 0;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = await Promise.race([ended, setTimeout(sampleMilliseconds, false)]);
     const metrics = await (await fetch(`${url}/metrics`)).text();
     peak = Math.max(peak, Number(/^process_resident_memory_bytes (\d+)$/m.exec(metrics)?.[1]) / mebibyte);

@@ -1,6 +1,6 @@
 /** The signatures of URLs, and the keys that seal them. */
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
@@ -46,8 +46,8 @@ describe('a sealed text', () => {
   const texts = fc.string({ unit: 'binary' });
   const keys = fc.uint8Array({ minLength: sealingKeyBytes, maxLength: sealingKeyBytes });
 
-  it('opens with its key, and is the same each time', () => {
-    fc.assert(
+  it('opens with its key, and is the same each time', async () => {
+    await fc.assert(
       fc.property(texts, keys, (text, key) => {
         expect(unseal(key, seal(key, text))).toBe(Buffer.from(text).toString());
         expect(seal(key, text)).toBe(seal(key, text));
@@ -55,8 +55,8 @@ describe('a sealed text', () => {
     );
   });
 
-  it('does not open with another key, nor with any character changed', () => {
-    fc.assert(
+  it('does not open with another key, nor with any character changed', async () => {
+    await fc.assert(
       fc.property(
         texts,
         keys,

@@ -25,8 +25,6 @@ export function openBucketClient(
   { endpoint, region, hasChecksums }: BucketAddress,
   silenceMilliseconds: number = attachmentLimits.bucketSilenceMilliseconds,
 ): S3Client {
-  // The SDK's version is pinned, so its notice about later versions and Node 20 would only break a log of JSON lines.
-  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   return new S3Client({
     ...(region === undefined ? {} : { region }),
     // Names such as bucket.localhost rarely resolve where people run a server of their own.

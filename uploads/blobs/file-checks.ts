@@ -58,7 +58,7 @@ export class FileChecks {
   async #compare(sha256: Sha256, file: FileHandle, { size }: Stats): Promise<boolean> {
     const hash = createHash('sha256');
     const memory = Buffer.allocUnsafe(Math.min(size, attachmentLimits.checkedPieceBytes));
-    for (let next = 0; next < size; ) {
+    for (let next = 0; next < size;) {
       const { bytesRead } = await file.read(memory, 0, memory.length, next);
       if (bytesRead === 0) break;
       hash.update(memory.subarray(0, bytesRead));

@@ -121,7 +121,7 @@ class FilePartial implements PartialBlob {
   }
 
   async append(bytes: Uint8Array): Promise<void> {
-    for (let written = 0; written < bytes.length; ) written += (await this.#file.write(bytes, written)).bytesWritten;
+    for (let written = 0; written < bytes.length;) written += (await this.#file.write(bytes, written)).bytesWritten;
     this.#size += bytes.length;
     this.#unflushedBytes += bytes.length;
     if (this.#unflushedBytes < attachmentLimits.partialFlushBytes) return;

@@ -96,7 +96,7 @@ export async function abortAbandoned(
   isOwn: (key: string) => boolean,
   begunBefore: number,
 ): Promise<void> {
-  for (let list = new ListMultipartUploadsCommand({ Bucket, Prefix }); ; ) {
+  for (let list = new ListMultipartUploadsCommand({ Bucket, Prefix }); ;) {
     const { Uploads = [], IsTruncated, NextKeyMarker: KeyMarker, NextUploadIdMarker } = await client.send(list);
     for (const { Key = '', UploadId, Initiated } of Uploads) {
       if (!isOwn(Key)) continue;

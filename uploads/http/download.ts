@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { create as contentDisposition } from 'content-disposition';
-import fresh from 'fresh';
+import { fresh } from 'fresh';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import type { Principal } from '../../access/principal.ts';
 import { AttachmentNotFoundError, AttachmentUnavailableError } from '../../common/errors.ts';
@@ -62,7 +62,7 @@ export class DownloadHandler {
       return;
     }
     // Only the ETag counts: an attachment's bytes never change, so even a reload (Cache-Control: no-cache) gets a 304.
-    if (fresh({ 'if-none-match': request.headers['if-none-match'] }, { etag })) {
+    if (fresh({ 'if-none-match': request.headers['if-none-match'] }, { getHeader: () => etag })) {
       response.writeHead(304, headers).end();
       return;
     }

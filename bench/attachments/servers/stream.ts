@@ -26,7 +26,7 @@ answerQuestions({
     await using file = path === undefined ? undefined : await open(path, 'w');
     const hash = createHash('sha256');
     let last = '0-0';
-    for (let received = 0; received < Number(bytes); ) {
+    for (let received = 0; received < Number(bytes);) {
       const [stream] = (await redis.xreadBuffer('COUNT', chunksAtOnce, 'BLOCK', 0, 'STREAMS', key, last)) ?? [];
       for (const [id, [, chunk]] of stream?.[1] ?? []) {
         last = String(id);

@@ -204,7 +204,7 @@ export class Derivation implements DerivedScopes {
     const showsProgress = isLoading();
     this.#countLoading(showsProgress ? 1 : 0);
     try {
-      for (let verdict: Verdict = 'loading'; verdict === 'loading'; ) {
+      for (let verdict: Verdict = 'loading'; verdict === 'loading';) {
         if (!(await this.#complete(key, isDecided))) return false;
         await this.#freeing;
         const areStored = await areRowsStored(this.#host);

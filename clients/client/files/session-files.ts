@@ -203,7 +203,7 @@ export class SessionFiles {
   async #follow(): Promise<void> {
     const { queue, link } = this.#context;
     const role = () => `${queue.isReady()} ${link.connection.status.get().isConnected}`;
-    for (let last = ''; await this.#context.until(() => role() !== last); ) {
+    for (let last = ''; await this.#context.until(() => role() !== last);) {
       if (this.#context.signal.aborted) return;
       last = role();
       if (link.connection.status.get().isConnected) this.#urls.retry();

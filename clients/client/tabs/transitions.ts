@@ -59,8 +59,7 @@ export interface TabEvent {
 }
 
 export type TabEffect =
-  | { readonly kind: 'storeClaim' | 'readEntry' | 'notify' }
-  | { readonly kind: 'tell'; readonly message: LeadMessage };
+  { readonly kind: 'storeClaim' | 'readEntry' | 'notify' } | { readonly kind: 'tell'; readonly message: LeadMessage };
 
 type TabStep = Step<TabState, TabEffect>;
 

@@ -30,7 +30,7 @@ const removedAtOnce = 1_000;
 
 async function* selectedIds(api: Api, { collection, where, search }: Matches, { isAll, ids }: Selection) {
   if (!isAll) yield [...ids];
-  for (let after: string | null = null, hasMore = isAll; hasMore; ) {
+  for (let after: string | null = null, hasMore = isAll; hasMore;) {
     const variables: Matches & { first: number; after: string | null } = {
       collection,
       where,
@@ -53,7 +53,7 @@ export async function* remove(api: Api, matches: Matches, selection: Selection, 
   const { collection } = matches;
   let [left, size] = [most, removedAtOnce];
   for await (const ids of selectedIds(api, matches, selection)) {
-    for (let from = 0; from < ids.length && left > 0; ) {
+    for (let from = 0; from < ids.length && left > 0;) {
       const some = ids.slice(from, from + Math.min(size, left));
       const where = allOf([{ path: '_id', in: some }, matches.where]);
       try {

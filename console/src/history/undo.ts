@@ -38,7 +38,7 @@ export async function undoAll(api: Api, transactions: readonly string[], dryRun:
   const reports: UndoReport[] = [];
   let isPartial = false;
   for (const transaction of transactions) {
-    for (let first: number | undefined, hasMore = true; hasMore; ) {
+    for (let first: number | undefined, hasMore = true; hasMore;) {
       try {
         const report = (await api.request(undoDocuments, { transaction, first }, { extensions: { dryRun } }))
           .undoDocuments;

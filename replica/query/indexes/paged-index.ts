@@ -107,7 +107,7 @@ export class PagedIndex implements SortedIndex {
   }
 
   *ids(from: number, to: number): Generator<string> {
-    for (let place = from; place < to; ) {
+    for (let place = from; place < to;) {
       const found = this.#leafAt(place);
       const some = found.leaf.ids.slice(place - found.from, to - found.from);
       if (some.length === 0) return;

@@ -110,7 +110,7 @@ export class LaidOverIndex implements SortedIndex {
   }
 
   *ids(from: number, to: number): Iterable<string> {
-    for (let place = from; place < to; ) {
+    for (let place = from; place < to;) {
       const { isCome, come, gone, beneath } = this.#find(place);
       if (isCome) {
         yield* this.#come.ids(come, come + 1);

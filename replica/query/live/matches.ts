@@ -90,7 +90,7 @@ export class Matches {
     // Without the documents that changed, there must still be `first`: others may have stood in their places.
     const isLeaving = ({ after }: DocumentChange) =>
       after !== undefined && this.#isMatch(after) && former.#isWithin(this.#shown(after));
-    for (let leaving = -1; former.#end !== undefined; ) {
+    for (let leaving = -1; former.#end !== undefined;) {
       const now = changes.filter(isLeaving).length;
       if (now === leaving) break;
       leaving = now;

@@ -197,7 +197,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
       this.#index.add(missed, collection, filter);
       const steps = this.#read(key, definition, { reader: view, missed, most: liveLimits.liveDocuments });
       // Nobody tells it what differs in a state that replaces this one, so `prepare` begins again then.
-      for (const begun = this.#replacements; begun === this.#replacements && !steps.next().done; ) yield;
+      for (const begun = this.#replacements; begun === this.#replacements && !steps.next().done;) yield;
     } finally {
       this.#index.delete(missed, collection);
       this.#readings.delete(key);

@@ -112,7 +112,7 @@ export function* passingEntries({
   let batch: IndexEntry[] = [];
   let room = entriesAtOnce;
   for (const { from, to } of ranges)
-    for (let place = from; place < to; ) {
+    for (let place = from; place < to;) {
       index ??= indexNow();
       const end = Math.min(to, place + room);
       for (const entry of entriesAt(index, place, end)) if (passes?.(entry.key) ?? true) batch.push(entry);
@@ -149,7 +149,7 @@ export function* alikeEntries(
   let batch: AlikeEntries[] = [];
   let steps = 0;
   for (const { prefix: common, from, to } of ranges)
-    for (let place = from; place < to; ) {
+    for (let place = from; place < to;) {
       index ??= indexNow();
       const key = index.keyAt(place);
       const prefix = prefixOf(shape, key, depth);
@@ -173,7 +173,7 @@ export function prefixesIn(found: IndexRanges, fields: number, most: number): re
   const index = found.index();
   const prefixes: (readonly Key[])[] = [];
   for (const { from, to } of found.ranges)
-    for (let place = from; place < to; ) {
+    for (let place = from; place < to;) {
       const prefix = prefixOf(shape, index.keyAt(place), fields);
       if (prefixes.push(prefix) > most) return undefined;
       place = endOfPrefix(index, shape, prefix, place, to);

@@ -89,7 +89,7 @@ function fallingEntries(index: SortedIndex, range: Omit<Range, 'prefix'>, low: n
     const entry = block[place - start];
     return entry !== undefined && compareValues(entry.key, key) === 0;
   };
-  for (let end = high; end > low; ) {
+  for (let end = high; end > low;) {
     const key = block[end - 1 - start]?.key;
     let first = end - 1;
     while (first > low && hasKey(first - 1, key)) first -= 1;

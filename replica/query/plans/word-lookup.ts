@@ -149,7 +149,7 @@ function* scoresOf(
   let index = lookup.index();
   let room = entriesAtOnce;
   for (const [from, to] of ranges) {
-    for (let place = from; place < to; ) {
+    for (let place = from; place < to;) {
       for (const id of index.ids(place, Math.min(to, place + room))) {
         place += 1;
         room -= 1;

@@ -87,7 +87,7 @@ export function leafAt<Item, Key>(
 
 /** The items in [from, to). */
 export function* itemsBetween<Item, Key>(root: ListNode<Item, Key>, from: number, to: number): Generator<Item> {
-  for (let place = from; place < to; ) {
+  for (let place = from; place < to;) {
     const { leaf, offset } = leafAt(root, place);
     const end = Math.min(leaf.items.length, offset + to - place);
     for (const item of leaf.items.slice(offset, end)) yield item;

@@ -71,7 +71,7 @@ const none: readonly string[] = [];
 const plainTerm = (words: readonly string[]): Term => ({ words, variants: none, typed: words, joined: words });
 
 export function* termsOf(text: string): Generator<Term, void, undefined> {
-  for (let place = 0; place < text.length; ) {
+  for (let place = 0; place < text.length;) {
     const ahead = text.slice(place, place + plainCharacters);
     const special = ahead.search(notPlain);
     const plainEnd = place + (special < 0 ? ahead.length : special);

@@ -70,7 +70,7 @@ export async function takesBackfills({ format }: OwnSite): Promise<boolean> {
 
 /** The matches of a range in the log's state, in the order of their ids. Each list is read when it is asked for. */
 export function* matchesIn(prefix: Prefix, range: IdRange, selection: Selection): Generator<readonly StoredDocument[]> {
-  for (let { after } = range; ; ) {
+  for (let { after } = range; ;) {
     const { matches, last } = prefix.documents.range({ ...range, after }, selection);
     // D14. Two sites may have different defaults, so they compare what they store.
     yield matches.map(asStored).sort((a, b) => compareStrings(a.id, b.id));

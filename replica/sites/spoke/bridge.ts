@@ -351,7 +351,7 @@ export class SpokeBridge implements Bridge {
     [this.state, this.#comparison] = ['COMPARING', comparison];
     await turns.inBackground(comparison.takeStored());
     for (const collection of this.prefix.hub.settings.shared)
-      for (let after: string | undefined = ''; after !== undefined; ) {
+      for (let after: string | undefined = ''; after !== undefined;) {
         let ranges: readonly ComparedRange[] = await turns.inBackground(comparison.rangesAfter(collection, after));
         after = ranges.at(-1)?.upTo;
         for (let listsAll = false; ranges.length > 0; [ranges, listsAll] = [comparison.takeUnexplained(), true])

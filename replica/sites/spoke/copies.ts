@@ -17,7 +17,7 @@ export function* copiesIn({ documents: states, hub }: Prefix, audit: LossAudit):
   while (names.length > 0) {
     const documents: ListedDocument[] = [];
     const records: PushedRecord[] = [];
-    for (let bytes = 0; documents.length + records.length < pageDocuments && bytes < pageBytes; ) {
+    for (let bytes = 0; documents.length + records.length < pageDocuments && bytes < pageBytes;) {
       const name = names.pop();
       if (name === undefined) break;
       const state = states.peek(name.collection, name.id);

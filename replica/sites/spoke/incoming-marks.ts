@@ -38,7 +38,7 @@ export class IncomingMarks {
     const storedAfter = this.#continues ? marksBeginAfter(prefix.hub) : undefined;
     const after = Math.max(storedAfter ?? newAfter, cursor.position - siteLimits.keptMarks);
     const documents: ListedDocument[] = [];
-    for (let position = newAfter + 1; position <= cursor.position; ) {
+    for (let position = newAfter + 1; position <= cursor.position;) {
       const number = hubBlockOf(position);
       const offset = position % hubBlockPositions;
       const block = hubMarksIn(prefix, number).fill(0, offset);

@@ -181,7 +181,7 @@ export class PrefixDocuments implements States {
    */
   *check(): Steps<void> {
     for (const collection of this.table.collections())
-      for (let after: string | undefined = ''; after !== undefined; ) {
+      for (let after: string | undefined = ''; after !== undefined;) {
         after = walkRange(this.table, { collection, after, upTo: undefined }, (_, bytes) => checkDocumentFormat(bytes));
         yield;
       }
@@ -247,7 +247,7 @@ export class PrefixDocuments implements States {
    * in later turns may miss documents that are added meanwhile.
    */
   *ids(collection: string, from = '', records: RecordsByDocument<unknown> = this.table): Generator<string> {
-    for (let after: string | undefined = from; after !== undefined; ) {
+    for (let after: string | undefined = from; after !== undefined;) {
       const { ids, last } = this.#idsAfter(collection, after, [records]);
       yield* ids;
       after = last;

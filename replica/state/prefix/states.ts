@@ -74,7 +74,7 @@ export function* inRanges(
   collection: string,
   read: (range: IdRange) => MatchesInRange,
 ): Generator<readonly StoredDocument[], void, undefined> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const { matches, last } = read({ collection, after, upTo: undefined });
     yield matches;
     after = last;

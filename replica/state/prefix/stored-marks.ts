@@ -92,7 +92,7 @@ export class StoredMarks {
   last(positions: number): Uint32Array {
     const marks = new Uint32Array(positions);
     const first = this.#newest - positions + 1;
-    for (let count = first; count <= this.#newest; ) {
+    for (let count = first; count <= this.#newest;) {
       const offset = count % blockPositions;
       const part = this.#marksOf(blockOf(count)).subarray(offset, offset + this.#newest - count + 1);
       marks.set(part, count - first);

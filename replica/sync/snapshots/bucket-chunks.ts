@@ -66,7 +66,7 @@ function* rangeChunks(
   upTo: DocumentKey | 'REST',
   chunkDocuments: number,
 ): Generator<NewChunk> {
-  for (let after = from, isLast = false; !isLast; ) {
+  for (let after = from, isLast = false; !isLast;) {
     const records: ChunkRecord[] = [];
     const removed: RemovedDocument[] = [];
     let [count, bytes] = [0, 0];
@@ -95,7 +95,7 @@ function* keysAfter(documents: PrefixDocuments, key: DocumentKey | undefined): G
   const collections = new Set([...documents.collections(), ...documents.collections(documents.table.removals)]);
   for (const collection of sortStrings([...collections])) {
     if (compareStrings(collection, first) < 0) continue;
-    for (let after: string | undefined = collection === first ? from : ''; after !== undefined; ) {
+    for (let after: string | undefined = collection === first ? from : ''; after !== undefined;) {
       const { ids, last } = documents.touchedIdsAfter(collection, after);
       for (const id of ids) yield { collection, id };
       after = last;
@@ -108,7 +108,7 @@ const rowWith = (tag: string, rows: readonly TableRow[]): TableRow | undefined =
 
 /** P88. The log alone decides what a block has, and a block only grows: its number and length identify it. */
 function* keyChunks(blocks: readonly StoredKeyBlock[], former: readonly TableRow[]): Generator<NewChunk | TableRow> {
-  for (let from = 0; from < blocks.length; ) {
+  for (let from = 0; from < blocks.length;) {
     const first = blocks[from]?.number ?? 0;
     const keys = blocks.slice(from, from + keyBlocksAtOnce - (first % keyBlocksAtOnce));
     const tag = `${first} ${keys.length} ${keys.reduce((sum, { bytes }) => sum + bytes.length, 0)}`;

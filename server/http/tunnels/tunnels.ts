@@ -121,7 +121,7 @@ export class Tunnels {
     const begun = elapsed();
     let passed = 0;
     let characters = read?.characters ?? 0;
-    for (let reply: Reply | undefined = first; reply !== undefined; ) {
+    for (let reply: Reply | undefined = first; reply !== undefined;) {
       yield reply;
       if (read === undefined || reply.closure || reply.isReplaced || this.#isClosed) return;
       passed += reply.messages.length;

@@ -30,7 +30,7 @@ async function loadReleasedAdapter() {
   await symlink(join(root, 'test/clients/node_modules'), join(folder, 'clients/node_modules'), 'junction');
   const outfile = join(folder, 'clients/rxdb.mjs');
   const entryPoints = [join(folder, 'clients/rxdb/rxdb.ts')];
-  await build({ entryPoints, outfile, bundle: true, packages: 'external', format: 'esm', target: 'node20' });
+  await build({ entryPoints, outfile, bundle: true, packages: 'external', format: 'esm', target: 'node26' });
   return await import(outfile).finally(() => rm(folder, { recursive: true }));
 }
 

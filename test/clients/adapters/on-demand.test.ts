@@ -18,7 +18,7 @@ import {
   not,
   or,
 } from '@tanstack/db';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
@@ -91,7 +91,7 @@ const idsOf = (query: ReturnType<typeof queryOf>) => query.toArray.map(({ _id })
 
 let runs = 0;
 it('shows the rows of each query, also after writes of others', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     rowsOf(12),
     fc.array(asked, { minLength: 1, maxLength: 3 }),
     rowsOf(4),

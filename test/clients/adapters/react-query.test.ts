@@ -8,7 +8,7 @@ import {
   QueryObserver,
   useQuery,
 } from '@tanstack/react-query';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'graphql';
 import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
@@ -94,7 +94,7 @@ describe('in a browser', () => {
       { weight: 1, arbitrary: fc.constant('cut' as const) },
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 20 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 1, maxLength: 20 }), async (steps) => {
         runs += 1;
         const c = `random${runs}`;
         const observer = new QueryObserver(client, liveQueryOptions(notes, { c }));

@@ -4,7 +4,7 @@
  * that are refused. No page shows a user the other's rows. At the end, each page has what the server has, and each
  * increment of each user counted once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scaled } from '../../seed.ts';
 import type { Site } from '../../world/site.ts';
@@ -150,6 +150,6 @@ async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step>
 }
 
 it(`ends with the same rows everywhere, in ${runs} schedules`, { timeout: 60_000 + 10_000 * runs }, async () => {
-  const property = fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40, size: 'max' }), run);
+  const property = fc.property(fc.array(step, { minLength: 5, maxLength: 40, size: 'max' }), run);
   await fc.assert(property, { numRuns: runs, endOnFailure: true });
 });

@@ -1,5 +1,5 @@
 /** Two sites get the same deploys and writes. The documents of one store the defaults, and those of the other do not. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { TestResult } from '../../../testing/testing.ts';
 import { dataOf, defaults, openTeam, release } from './releases.ts';
@@ -83,7 +83,7 @@ const outcomeOf = ({ data, errors }: TestResult) => ({ data, errors: errors?.map
 type Page = { readonly tasks: { readonly pageInfo: { readonly endCursor: string | null } } };
 
 it.each([false, true])('D14, D16: older documents answer as if they stored the default (index: %s)', async (index) => {
-  const sample = fc.sample(tasks, count).map((task, id) => ({ ...task, _id: String(id) }));
+  const sample = (await fc.sample(tasks, { numRuns: count })).map((task, id) => ({ ...task, _id: String(id) }));
   await using older = await openTeam(sample, {}, { index });
   await using whole = await openTeam(sample.map(withDefaults), { role: 'EDITOR' }, { index });
   const phone = await older.user('ann').device({ sync: [{ collection: 'tasks' }] });
@@ -95,7 +95,7 @@ it.each([false, true])('D14, D16: older documents answer as if they stored the d
   await older.settled();
   for (const site of [older, whole]) await site.deploy(release({ index, defaults }));
 
-  for (const [query, write, isOnDevice] of fc.sample(fc.tuple(queries, writes, fc.boolean()), 20)) {
+  for (const [query, write, isOnDevice] of await fc.sample(fc.tuple(queries, writes, fc.boolean()), { numRuns: 20 })) {
     await older.settled();
     await phone.goOffline();
     const pairs = [

@@ -1,5 +1,5 @@
 /** An older document, which reads its defaults, against a twin that stores them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import * as t from '../../../definitions/language.ts';
 import { createTestSite, type TestUser } from '../../../testing/testing.ts';
@@ -97,7 +97,10 @@ const numRuns = 8;
 
 it.each(subjects)('D19, H20: undos treat an implied $field as if stored', async ({ field, writes, examples }) => {
   const step = fc.oneof(fc.constantFrom(...writes), fc.nat(20));
-  const stories = [...examples, ...fc.sample(fc.array(step, { minLength: 8, maxLength: 10 }), { seed: 1, numRuns })];
+  const stories = [
+    ...examples,
+    ...(await fc.sample(fc.array(step, { minLength: 8, maxLength: 10 }), { seed: 1, numRuns })),
+  ];
   const documents = (prefix: string) => stories.map((_, index) => ({ _id: `${prefix}${index}` }));
   await using site = await createTestSite<t.CollectionSources>({ collections: release({}) });
   await store(site.admin, 'notes', documents('older'));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encryptedStorage } from '../../../clients/encryption/encryption.ts';
 import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
@@ -58,7 +58,7 @@ function moveUntilKilled(inner: DeviceStorage, lastStep: number): Promise<boolea
 
 it.each(Object.entries(storages))('V703: %s loses nothing if its move is killed at any step', async (_, create) => {
   const others = fc.dictionary(fc.stringMatching(/^[a-c ]{0,6}$/), fc.jsonValue({ maxDepth: 1 }), { maxKeys: 4 });
-  const property = fc.asyncProperty(fc.nat(10), others, fc.nat(10), async (chunks, more, secondKill) => {
+  const property = fc.property(fc.nat(10), others, fc.nat(10), async (chunks, more, secondKill) => {
     const entries = { ...more, ...storeOf(chunks) };
     let wasKilled = true;
     for (let step = 0; wasKilled; step += 1) {
@@ -103,7 +103,7 @@ it('V703: SQLite keeps no plain value, and after VACUUM no plain name', async ()
 });
 
 it('V703: two tabs move and write at once, while a plain tab stores rows and a mutation', async () => {
-  const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
+  const property = fc.property(fc.scheduler(), async (scheduler) => {
     const inner = memoryStorage();
     await set(inner, { ...storeOf(5), count: 0 });
     const slow = pausing(inner, () => scheduler.schedule(Promise.resolve()));

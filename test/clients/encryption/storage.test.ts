@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { encryptedStorage, eraseStorage } from '../../../clients/encryption/encryption.ts';
 import { headerKey } from '../../../clients/storage/encryption-port.ts';
@@ -123,7 +123,7 @@ it.each([undefined, 32, 'x'.repeat(32), new Uint8Array(16), new Uint32Array(8)])
 
 it('keeps any text as a name and as a value, and finds it by each prefix', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', ' ', '\n', '"', '\ufeff', '\ud83d', '\ude00'), size: 'medium' });
-  const property = fc.asyncProperty(text, text, fc.nat(100), async (name, value, length) => {
+  const property = fc.property(text, text, fc.nat(100), async (name, value, length) => {
     const storage = encryptedStorage(memoryStorage(), key);
     await set(storage, { [name]: value });
     expect([...(await storage.read(name.slice(0, length)))]).toEqual([[name, value]]);

@@ -1,6 +1,6 @@
 /** What every `DeviceStorage` promises. */
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DeviceStorage } from '../../../clients/storage/storage.ts';
 import { scaled } from '../../seed.ts';
@@ -15,7 +15,7 @@ export function describeStorage(name: string, create: () => () => DeviceStorage)
     it('reads by prefix, in order, what a map would have', async () => {
       const key = fc.string({ unit: fc.constantFrom('a', 'b', ' ', '\uffff', '😀'), maxLength: 3 });
       const change = fc.array(fc.tuple(key, fc.constantFrom(undefined, null, 0, '', { a: [1] })));
-      const property = fc.asyncProperty(fc.array(change, { maxLength: 4 }), key, async (changes, prefix) => {
+      const property = fc.property(fc.array(change, { maxLength: 4 }), key, async (changes, prefix) => {
         const open = create();
         const storage = open();
         await Promise.all(changes.map((entries) => storage.update([], () => new Map(entries))));

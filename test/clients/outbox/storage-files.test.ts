@@ -5,7 +5,6 @@ import { dirname, join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { fileStorage } from '../../../clients/client/node.ts';
 import { startChild, startTypeScript } from '../../servers/child.ts';
-import { program } from '../../servers/programs.ts';
 import { all, describeStorage, set } from './storage-contract.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'tideline-storage-'));
@@ -84,7 +83,7 @@ it('loses no update of processes that race, and lets them exit', async () => {
 
 it('keeps the changes of processes that share a file of node:sqlite, if one is killed', async () => {
   const script = ['--import', 'tsx', 'test/clients/outbox/storage-process.ts', join(parent, 'app.sqlite')];
-  const start = (times: number) => startChild(program('node24'), [...script, `${times}`]);
+  const start = (times: number) => startChild(process.execPath, [...script, `${times}`]);
   await using killed = start(Infinity);
   await killed.said(' 20 ');
   await killed.end('SIGKILL');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { type SqliteHandle, sqliteStorage } from '../../../clients/client/sqlite.ts';
 import { textOfValue, valueOfText } from '../../../clients/storage/value-text.ts';
@@ -58,10 +58,10 @@ it('W56: flushes a change unless it is relaxed, and leaves the setting of the ap
   expect(levels).toEqual([3, 1]);
 });
 
-it('gives any value back', () => {
+it('gives any value back', async () => {
   const key = fc.constantFrom('$', 'a', '__proto__');
   const values = fc.anything({ key, withBigInt: true, withDate: true, withMap: true, withSet: true });
-  fc.assert(fc.property(values, (value) => void expect(valueOfText(textOfValue(value))).toEqual(value)));
+  await fc.assert(fc.property(values, (value) => void expect(valueOfText(textOfValue(value))).toEqual(value)));
 });
 
 it('stores no part of a change that fails, or that finds the disk full', async () => {

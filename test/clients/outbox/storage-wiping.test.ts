@@ -8,7 +8,6 @@ import { expect, it, onTestFinished } from 'vitest';
 import { fileStorage } from '../../../clients/client/node.ts';
 import { sqliteStorage } from '../../../clients/client/sqlite.ts';
 import { startChild, startTypeScript } from '../../servers/child.ts';
-import { program } from '../../servers/programs.ts';
 import { churn, leftovers, textOfFolder } from './churn.ts';
 import { drivers, newDatabase } from './sqlite-handles.ts';
 import { all, set } from './storage-contract.ts';
@@ -61,7 +60,7 @@ it('X40: a folder of the first format keeps its entries, and loses its free page
 });
 
 it('X41: the files of SQLite keep no former value, in any journal mode', async () => {
-  await using child = startChild(program('node24'), ['--import', 'tsx', script, open().folder, 'sqlite', '1']);
+  await using child = startChild(process.execPath, ['--import', 'tsx', script, open().folder, 'sqlite', '1']);
   await child.said(' end');
   expect(child.lastWords).toContain('leftovers [] end');
 });

@@ -1,5 +1,5 @@
 /** The pure part of the outbox. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { finalErrors, RequestError } from '../../../clients/connection/request-error.ts';
 import type { OutboxWrite } from '../../../clients/outbox/outbox-write.ts';
@@ -38,7 +38,7 @@ it('W18: keeps the first stamp, and leaves a write to the tab that sends it', ()
     expect(claimed(sent, 'other', now, { since: 'second' })).toMatchObject({ since: 'first' });
 });
 
-it('W7: judges every write in the end, however their edits overlap', () => {
+it('W7: judges every write in the end, however their edits overlap', async () => {
   const span = fc.tuple(fc.nat(12), fc.nat(6), fc.constantFrom('x', 'y', 'z'), fc.boolean());
   const property = fc.property(fc.array(span, { maxLength: 7 }), (spans) => {
     const queue = new WriteQueue();
@@ -56,5 +56,5 @@ it('W7: judges every write in the end, however their edits overlap', () => {
 
     expect(queue.all).toEqual([]);
   });
-  fc.assert(property, { numRuns: scaled(2_000) });
+  await fc.assert(property, { numRuns: scaled(2_000) });
 });

@@ -1,5 +1,5 @@
 /** Texts in the order of a language: in pages, filters, groups, indexes and live queries, and on a device. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
@@ -106,7 +106,7 @@ it('Q91: pages and filters agree with Intl.Collator, with an index and without, 
   const test = fc.constantFrom(undefined, ...(Object.keys(tests) as (keyof typeof tests)[]));
   const cases = fc.tuple(texts, fc.constantFrom(...names), fc.boolean(), fc.boolean(), test, fc.nat());
 
-  const property = fc.asyncProperty(cases, async ([all, name, isFalling, isBackward, kind, pick]) => {
+  const property = fc.property(cases, async ([all, name, isFalling, isBackward, kind, pick]) => {
     const { club, user } = await clubOf(all);
     const device = await user.device({ sync: [{ collection: 'people' }] });
     await device.goOffline();
@@ -130,7 +130,7 @@ it('Q91: pages and filters agree with Intl.Collator, with an index and without, 
       const query = `query ($at: String) { list: ${collection}(where: ${where}, ${page},
         orderBy: { ${name}: ${isFalling ? 'DESC' : 'ASC'} }) { nodes { _id } pageInfo { ${info} } } }`;
       const pages: string[][] = [];
-      for (let next = { more: true, at: null }; next.more; ) {
+      for (let next = { more: true, at: null }; next.more;) {
         const { list } = await ask(who, query, { at: next.at });
         pages.push(list.nodes.map(({ _id }: { _id: string }) => _id));
         next = list.pageInfo;

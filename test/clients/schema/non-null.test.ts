@@ -1,5 +1,5 @@
 /** With `api: { nonNull: true }`, a document that lacks a required value fails no read. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assertObjectType } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -44,7 +44,9 @@ it('D12: a list has exactly the documents whose required fields would show a val
       fc.constantFrom(undefined, null, 1.5, 2 ** 40, 'text', '2026-02-28T00:00:00Z', ['C'], {}, { width: 'wide' }),
     );
   const [day, size] = [mostly('2026-02-28'), mostly({ width: 1 })];
-  const stored = fc.sample(fc.record({ n: mostly(1), date: day, day, tags: mostly(['A']), size }), 300);
+  const stored = await fc.sample(fc.record({ n: mostly(1), date: day, day, tags: mostly(['A']), size }), {
+    numRuns: 300,
+  });
   const documents = JSON.parse(
     JSON.stringify(stored.map((one, index) => ({ _id: `${index} `, text: 'pump', ...one }))),
   );

@@ -157,7 +157,7 @@ describe('The build without an engine', () => {
     async (line) => {
       await using folder = await emptyFolder();
       await writeFile(join(folder.path, '.dockerignore'), '');
-      await writeFile(join(folder.path, 'Dockerfile'), `FROM node:24-bookworm-slim\n${line}\n`);
+      await writeFile(join(folder.path, 'Dockerfile'), `FROM node:26-bookworm-slim\n${line}\n`);
 
       await expect(buildImage(folder.path, join(folder.path, 'stages'))).rejects.toThrow('does not understand');
     },

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -78,8 +78,8 @@ function documented(heading: string): Buffer {
 }
 
 describe('deltas', () => {
-  it('are equal after encoding and decoding, and encode to the same bytes again', () => {
-    fc.assert(
+  it('are equal after encoding and decoding, and encode to the same bytes again', async () => {
+    await fc.assert(
       fc.property(deltas, (delta) => {
         const bytes = encodeDelta(delta);
         expect(decodeDelta(bytes)).toEqual(delta);
@@ -127,8 +127,8 @@ describe('deltas', () => {
     expect(() => decodeDelta(new Uint8Array())).toThrow(MalformedBytesError);
   });
 
-  it('that are too short or too long are refused', () => {
-    fc.assert(
+  it('that are too short or too long are refused', async () => {
+    await fc.assert(
       fc.property(deltas, (delta) => {
         const bytes = encodeDelta(delta);
         for (let length = 0; length < bytes.length; length++) {
@@ -195,8 +195,8 @@ describe('deltas', () => {
 });
 
 describe('deltas in an entry', () => {
-  it('are decoded from its body, whichever run of the batch it has', () => {
-    fc.assert(
+  it('are decoded from its body, whichever run of the batch it has', async () => {
+    await fc.assert(
       fc.property(batches, fc.nat(), fc.nat(), (batch, from, length) => {
         const { shared, frames } = encodeBatch('log', batch);
         const first = from % batch.length;
@@ -208,8 +208,8 @@ describe('deltas in an entry', () => {
     );
   });
 
-  it('are decoded if their batch had several origins', () => {
-    fc.assert(
+  it('are decoded if their batch had several origins', async () => {
+    await fc.assert(
       fc.property(batches, batches, (one, other) => {
         const { shared, frames } = encodeBatch('log', [...one, ...other]);
         const body = Buffer.concat([shared, ...frames.slice(one.length)]);
@@ -280,8 +280,8 @@ describe('deltas in an entry', () => {
 });
 
 describe('any bytes', () => {
-  it('decode to deltas, or to an error of ours', () => {
-    fc.assert(
+  it('decode to deltas, or to an error of ours', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat({ max: 5 }), (bytes, count) => {
         const known = Uint8Array.of(2, ...bytes);
         const facts = { log: 'log', origin: ann, firstNumber: 1, lastNumber: count, count };
@@ -294,8 +294,8 @@ describe('any bytes', () => {
     );
   });
 
-  it('of damaged deltas do so, too, and the decoded deltas encode stably', () => {
-    fc.assert(
+  it('of damaged deltas do so, too, and the decoded deltas encode stably', async () => {
+    await fc.assert(
       fc.property(deltas, batches, damages, (delta, batch, changes) => {
         const one = outcomeOf(() => decodeDelta(damaged(encodeDelta(delta), changes)));
         if ('value' in one) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -48,8 +48,8 @@ function stateOf(number: number, operations: readonly WireOperation[], before?: 
 }
 
 describe('documents', () => {
-  it('are equal after encoding and decoding, and encode to the same bytes again', () => {
-    fc.assert(
+  it('are equal after encoding and decoding, and encode to the same bytes again', async () => {
+    await fc.assert(
       fc.property(states, (state) => {
         const bytes = encodeDocument(state);
         expect(factsOf(decodeDocument(bytes))).toEqual(factsOf(state));
@@ -119,8 +119,8 @@ describe('documents', () => {
     expect(() => decodeDocument(new Uint8Array([0]))).toThrow(MalformedBytesError);
   });
 
-  it('are refused if they are truncated', () => {
-    fc.assert(
+  it('are refused if they are truncated', async () => {
+    await fc.assert(
       fc.property(states, (state) => {
         const bytes = encodeDocument(state);
         for (let length = 0; length < bytes.length; length++) {
@@ -133,8 +133,8 @@ describe('documents', () => {
 });
 
 describe('chunks', () => {
-  it('are equal after encoding and decoding, and encode to the same bytes after the first decoding', () => {
-    fc.assert(
+  it('are equal after encoding and decoding, and encode to the same bytes after the first decoding', async () => {
+    await fc.assert(
       fc.property(records, (written) => {
         const bytes = encodeChunk(written);
         expect(decodeChunk(bytes).map(factsOfRecord)).toEqual(written.map(factsOfRecord));
@@ -169,8 +169,8 @@ describe('chunks', () => {
     expect(() => decodeChunk(new Uint8Array())).toThrow(MalformedBytesError);
   });
 
-  it('are refused if they are truncated', () => {
-    fc.assert(
+  it('are refused if they are truncated', async () => {
+    await fc.assert(
       fc.property(records, fc.nat(), (written, at) => {
         const bytes = encodeChunk(written);
         expect(() => decodeChunk(bytes.subarray(0, at % bytes.length))).toThrow(MalformedBytesError);
@@ -224,8 +224,8 @@ describe('B1: a value that would take much more memory than any replica writes',
 });
 
 describe('arbitrary bytes', () => {
-  it('are decoded, or refused with an error of ours', () => {
-    fc.assert(
+  it('are decoded, or refused with an error of ours', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         outcomeOf(() => decodeDocument(bytes));
         outcomeOf(() => decodeDocument(Uint8Array.of(2, ...bytes)));
@@ -235,8 +235,8 @@ describe('arbitrary bytes', () => {
     );
   });
 
-  it('that are documents with some changed bytes are, too, and a decoded document encodes stably', () => {
-    fc.assert(
+  it('that are documents with some changed bytes are, too, and a decoded document encodes stably', async () => {
+    await fc.assert(
       fc.property(states, records, damages, (state, written, changes) => {
         const one = outcomeOf(() => decodeDocument(damaged(encodeDocument(state), changes)));
         if ('value' in one) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { PartialDecoder } from '../../../replica/codec/partial-decoder.ts';
@@ -63,9 +63,9 @@ const cases = fc
   .chain((state) => fc.tuple(fc.constant(state), fc.subarray([...(state.root.map?.keys() ?? []), 'absent'])));
 
 describe('Q70: a partial document', () => {
-  it('shows what the whole one shows in its fields, after any merge and in each format', () => {
+  it('shows what the whole one shows in its fields, after any merge and in each format', async () => {
     let partial = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([state, fields]) => {
         const bytes = encodeDocument(state);
         if (expectSameFields(bytes, fields)) partial += 1;
@@ -111,8 +111,8 @@ describe('Q70: a partial document', () => {
     expect(partOf(state, 'behind', 'key 299')).toEqual({ behind: 2, 'key 299': 299 });
   });
 
-  it('of damaged bytes is decoded, or refused with an error of ours', () => {
-    fc.assert(
+  it('of damaged bytes is decoded, or refused with an error of ours', async () => {
+    await fc.assert(
       fc.property(cases, damages, ([state, fields], changes) => {
         const bytes = damaged(encodeDocument(state), changes);
         const outcome = outcomeOf(() => decodePart(bytes, fields));

@@ -1,5 +1,5 @@
 /** Random values, keypaths and requests, small enough to collide often. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { UpdateOperation, WriteStrategy } from '../../../replica/crdt/writes.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { AttachmentToken, type Value, type ValueObject } from '../../../replica/values/value.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { ByteReader } from '../../../replica/codec/byte-reader.ts';
@@ -15,8 +15,8 @@ const texts = fc.oneof(
 );
 
 describe('texts', () => {
-  it('are encoded as UTF-8, as the platform does it, and decoded again', () => {
-    fc.assert(
+  it('are encoded as UTF-8, as the platform does it, and decoded again', async () => {
+    await fc.assert(
       fc.property(texts, fc.nat(9), (text, at) => {
         const into = new Uint8Array(at + mostBytes(text));
         const written = writeText(text, into, at);
@@ -28,7 +28,7 @@ describe('texts', () => {
     );
   });
 
-  it('of arbitrary bytes are decoded as the platform does it, or refused if it refuses them', () => {
+  it('of arbitrary bytes are decoded as the platform does it, or refused if it refuses them', async () => {
     const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
     const attempt = (read: () => string): string | undefined => {
       try {
@@ -37,7 +37,7 @@ describe('texts', () => {
         return undefined;
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array({ maxLength: 60 }), fc.uint8Array({ min: 0xe0, max: 0xe9, maxLength: 1 })),
         (bytes) => {
@@ -70,7 +70,7 @@ function varintOf(value: number): readonly number[] {
 }
 
 describe('a writer', () => {
-  it('puts the length before a sized part, whatever its length', () => {
+  it('puts the length before a sized part, whatever its length', async () => {
     const check = (outer: number, inner: number) => {
       const writer = new ByteWriter(new StringTable('FIRST_USE'));
       writer.byte(7);
@@ -87,10 +87,10 @@ describe('a writer', () => {
       expect([...writer.take()]).toEqual([7, ...whole, 8]);
     };
     for (const size of [0, 1, 126, 127, 128, 129, 8190, 8191, 8192, 16_383, 16_384, 70_000]) check(size % 300, size);
-    fc.assert(fc.property(fc.nat(400), fc.nat(400), check));
+    await fc.assert(fc.property(fc.nat(400), fc.nat(400), check));
   });
 
-  it('writes integers of any size, and a reader returns them', () => {
+  it('writes integers of any size, and a reader returns them', async () => {
     const powers = Array.from({ length: 54 }, (_, power) => 2 ** power);
     const edges = powers.flatMap((power) => [power - 1, power, power + 1]).filter(Number.isSafeInteger);
     const check = (value: number) => {
@@ -102,11 +102,11 @@ describe('a writer', () => {
       expect(new ByteReader(bytes, 'an integer', 1, 'FIRST_USE').varint()).toBe(value);
     };
     for (const value of edges) check(value);
-    fc.assert(fc.property(fc.maxSafeNat(), check), { numRuns: scaled(500) });
+    await fc.assert(fc.property(fc.maxSafeNat(), check), { numRuns: scaled(500) });
   });
 
-  it('returns bytes that no later write changes, whatever their length', () => {
-    fc.assert(
+  it('returns bytes that no later write changes, whatever their length', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({

@@ -1,5 +1,5 @@
 /** All merge rules together: random histories of one to three sites, compared with the model after every step. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { scaled } from '../../seed.ts';
 import { requests } from './arbitraries.ts';
@@ -70,14 +70,14 @@ describe.each([
 ] as const)('replicas, %s:', (_kind, request) => {
   it.each(worlds.map((world) => [world.name, world] as const))(
     'M23: in %s show the same as the model after each step, and converge',
-    (_name, world) => {
+    async (_name, world) => {
       const happenings: Happenings = { ...world, request };
       const property = fc.property(fc.constantFrom(...world.sizes), histories(happenings), (sizes, commands) => {
         const real = new World(sizes);
         fc.modelRun(() => ({ model: real, real }), commands);
         settle(real);
       });
-      fc.assert(property, { numRuns: scaled(40) });
+      await fc.assert(property, { numRuns: scaled(40) });
     },
   );
 });

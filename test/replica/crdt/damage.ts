@@ -1,5 +1,5 @@
 /** Random damage to bytes, and the allowed outcomes of decoding them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 
 /** @returns the decoded value, or the code of an error that decoding may throw @throws any other error */

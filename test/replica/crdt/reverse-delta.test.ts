@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { TypeMismatchError } from '../../../common/errors.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
@@ -19,33 +19,36 @@ function write({ draft }: Pen, request: Request): void {
   }
 }
 
-it.each(Object.entries(requests))('H2: a reverse delta gives back the document before its writes: %s', (_, request) => {
-  const step = fc.record({ unseen: fc.nat(3), writes: fc.array(request, { minLength: 1, maxLength: 3 }) });
-  let reversals = 0;
-  const property = fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), (steps) => {
-    const sights = [nothing.by('first', 1, (pen) => pen.upsert({ kept: { as: 'it is' } }))];
-    for (const [index, { unseen, writes }] of steps.entries()) {
-      const [latest = nothing, seen = nothing] = [sights.at(-1), sights[Math.max(0, index - unseen)]];
-      const own = seen.by(`user${index}`, index + 2, (pen) => {
-        pen.set('touched', index);
-        for (const one of writes) write(pen, one);
-      });
-      sights.push(latest.and(own));
-      const [before, after, operations = []] = [latest.state, sights.at(-1)?.state, own.deeds.at(-1)?.operations];
-      const delta = before && reverseDelta(before, operations);
-      if (!before || !after || !delta) continue;
-      reversals += 1;
+it.each(Object.entries(requests))(
+  'H2: a reverse delta gives back the document before its writes: %s',
+  async (_, request) => {
+    const step = fc.record({ unseen: fc.nat(3), writes: fc.array(request, { minLength: 1, maxLength: 3 }) });
+    let reversals = 0;
+    const property = fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), (steps) => {
+      const sights = [nothing.by('first', 1, (pen) => pen.upsert({ kept: { as: 'it is' } }))];
+      for (const [index, { unseen, writes }] of steps.entries()) {
+        const [latest = nothing, seen = nothing] = [sights.at(-1), sights[Math.max(0, index - unseen)]];
+        const own = seen.by(`user${index}`, index + 2, (pen) => {
+          pen.set('touched', index);
+          for (const one of writes) write(pen, one);
+        });
+        sights.push(latest.and(own));
+        const [before, after, operations = []] = [latest.state, sights.at(-1)?.state, own.deeds.at(-1)?.operations];
+        const delta = before && reverseDelta(before, operations);
+        if (!before || !after || !delta) continue;
+        reversals += 1;
 
-      const back = reverted(after, decodeDocument(encodeDocument(delta)), operations);
+        const back = reverted(after, decodeDocument(encodeDocument(delta)), operations);
 
-      expect(delta.root.map?.get('kept')).toBeUndefined();
-      expect([factsOfState(back), documentValue(back), back.lastWriter]).toEqual([
-        factsOfState(before),
-        documentValue(before),
-        before.lastWriter,
-      ]);
-    }
-  });
-  fc.assert(property, { numRuns: scaled(150) });
-  expect(reversals).toBeGreaterThan(300);
-});
+        expect(delta.root.map?.get('kept')).toBeUndefined();
+        expect([factsOfState(back), documentValue(back), back.lastWriter]).toEqual([
+          factsOfState(before),
+          documentValue(before),
+          before.lastWriter,
+        ]);
+      }
+    });
+    await fc.assert(property, { numRuns: scaled(150) });
+    expect(reversals).toBeGreaterThan(300);
+  },
+);

@@ -1,6 +1,6 @@
 /** docs/internals/codec.md is complete: a decoder written from it alone decodes everything that the product writes. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { encodeDocument } from '../../../replica/codec/document-codec.ts';
@@ -126,8 +126,8 @@ const plainState = ({ root, lastStamp }: DocumentState) => ({
   lastWriter: plainStamp(lastStamp).slice(0, 4),
 });
 
-it('a reader that was written from docs/internals/codec.md alone decodes deltas', () => {
-  fc.assert(
+it('a reader that was written from docs/internals/codec.md alone decodes deltas', async () => {
+  await fc.assert(
     fc.property(deltas, (delta) => {
       const reader = new Specified(encodeDelta(delta), 'DELTAS');
       expect(reader.deltaAlone()).toEqual({ format: formatOf(delta), ...plainDelta(delta) });
@@ -137,8 +137,8 @@ it('a reader that was written from docs/internals/codec.md alone decodes deltas'
   );
 });
 
-it('it decodes the bodies of log entries', () => {
-  fc.assert(
+it('it decodes the bodies of log entries', async () => {
+  await fc.assert(
     fc.property(batches, (batch) => {
       const [first] = batch;
       const { shared, frames } = encodeBatch('log', batch);
@@ -152,8 +152,8 @@ it('it decodes the bodies of log entries', () => {
   );
 });
 
-it('it decodes documents', () => {
-  fc.assert(
+it('it decodes documents', async () => {
+  await fc.assert(
     fc.property(states, (state) => {
       const reader = new Specified(encodeDocument(state), 'DOCUMENTS');
       const format = (hasVoids(state.root) ? 4 : 3) + (hasAuthorship(state) ? 2 : 0);
@@ -164,9 +164,9 @@ it('it decodes documents', () => {
   );
 });
 
-it('it decodes chunks', () => {
+it('it decodes chunks', async () => {
   const records = fc.array(fc.record({ id: fc.string({ unit: 'grapheme' }), state: states }), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(records, (written) => {
       const chunk = written.map(({ id, state }) => ({ collection: 'cars', id, state }));
       const reader = new Specified(encodeChunk(chunk), 'DOCUMENTS');

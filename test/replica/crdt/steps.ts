@@ -1,5 +1,5 @@
 /** Random commands for a world of sites, and the checks after each. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { showsSame } from '../../../replica/crdt/document.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DocumentNode } from '../../../replica/crdt/document-node.ts';
 import { MapNode } from '../../../replica/crdt/map-node.ts';
@@ -84,8 +84,8 @@ function assign(map: MapNode, key: string, stamp: Stamp, value: Value, sees: boo
 const stampedBy = ({ log, position, origin, number, time }: Stamp) => ({ log, position, origin, number, time });
 
 describe('a map in memory', () => {
-  it('behaves like a Map after any changes, and so do its earlier copies', () => {
-    fc.assert(
+  it('behaves like a Map after any changes, and so do its earlier copies', async () => {
+    await fc.assert(
       fc.property(
         fc.boolean(),
         fc.nat(20),

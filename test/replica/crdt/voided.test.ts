@@ -2,7 +2,7 @@
  * Transactions that do not count: void ones, and those that the log went on without.
  * docs/internals/data-model.md, M26 to M28.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
@@ -126,7 +126,7 @@ describe('a transaction that the log went on without', () => {
     expect(both.skipping('Ann', 2).json).toEqual({ likes: 13 });
   });
 
-  it('M28: never counts, whichever other increments are void or skipped, and whatever a reset had seen', () => {
+  it('M28: never counts, whichever other increments are void or skipped, and whatever a reset had seen', async () => {
     const increment = fc.record({
       by: fc.integer({ min: -5, max: 5 }),
       fate: fc.constantFrom('counts', 'void', 'skipped'),
@@ -150,6 +150,6 @@ describe('a transaction that the log went on without', () => {
       const stored = log.state && decodeDocument(encodeDocument(log.state));
       expect((stored && documentValue(stored).likes) ?? 0).toBe(left.reduce((sum, { by }) => sum + by, 0));
     });
-    fc.assert(property, { numRuns: scaled(2_000) });
+    await fc.assert(property, { numRuns: scaled(2_000) });
   });
 });

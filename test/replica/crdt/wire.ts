@@ -1,5 +1,5 @@
 /** Random deltas, and the states that random operations leave. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Delta, RecordedResult, WireOperation } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';

@@ -1,5 +1,5 @@
 /** The effect of users' requests, by the rules of docs/internals/data-model.md, section "Writes". */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -147,8 +147,8 @@ describe('upsert', () => {
     expect(write({ wheels: '4' })).toEqual(['assign wheels']);
   });
 
-  it('M19: creates a document that reads back the same, for any content', () => {
-    fc.assert(
+  it('M19: creates a document that reads back the same, for any content', async () => {
+    await fc.assert(
       fc.property(values.filter(isValueObject), values.filter(isValueObject), (first, second) => {
         fc.pre(!('_id' in first) && !('_id' in second));
         const writer = { origin: 'Ann', number: 1, time: 1, log: undefined, position: 0, covers: () => true };

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Backoff, pause } from '../../../replica/environment/timers.ts';
 
-it('a backoff doubles up to its longest delay, and restarts after a reset', () => {
-  fc.assert(
+it('a backoff doubles up to its longest delay, and restarts after a reset', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 1_000 }), fc.nat(10_000), fc.nat(20), (first, more, attempts) => {
       const longest = first + more;
       const backoff = new Backoff([first, longest]);

@@ -1,5 +1,5 @@
 /** The records of events: their bytes, how many are read, and damage to them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { eventLimits } from '../../../common/limits/sinks.ts';
@@ -116,8 +116,8 @@ describe('stored events', () => {
     expect([linesOf(events), counts.reads]).toEqual([['vw created - {"n":500}', 'vw created - {"n":501}'], 3]);
   });
 
-  it('O3: are loaded as of the last chunk, whatever was stored and dropped between the chunks', () => {
-    fc.assert(
+  it('O3: are loaded as of the last chunk, whatever was stored and dropped between the chunks', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(12), { maxLength: 6 }), fc.integer({ min: 1, max: 4 }), (bursts, chunkDocuments) => {
         const [writer, loader] = [site(2_000), site(2_000)];
         writer.write(8);

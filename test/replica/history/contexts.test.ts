@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Context, Head } from '../../../replica/crdt/version.ts';
 import { SeenHistories } from '../../../replica/history/contexts.ts';
@@ -36,7 +36,7 @@ const headAt = (entries: readonly KnownEntry[], position: number): Head => ({
 
 const writers = (maximum: number) => fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: maximum });
 
-it('P42: a context that is cut for a diverged history covers the same transactions', () => {
+it('P42: a context that is cut for a diverged history covers the same transactions', async () => {
   const cases = fc.record({
     common: writers(12),
     own: writers(12),
@@ -47,7 +47,7 @@ it('P42: a context that is cut for a diverged history covers the same transactio
     marked: fc.array(fc.nat(24), { maxLength: 6 }),
     contexts: fc.array(fc.nat(24), { minLength: 1, maxLength: 8 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ({ common, own, other, base, marked, contexts }) => {
       const seen = entriesOf('log', [...common, ...own]);
       const there = entriesOf('log', [...common, ...other]);

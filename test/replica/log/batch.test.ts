@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Delta } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
@@ -45,8 +45,8 @@ const offered: fc.Arbitrary<readonly Offer[]> = fc
     });
   });
 
-it('offered deltas are paired with their entries and equal the decoded ones, even if the log had some already', () => {
-  fc.assert(
+it('offered deltas are paired with their entries and equal the decoded ones, even if the log had some already', async () => {
+  await fc.assert(
     fc.property(offered, fc.nat(12), fc.nat(12), (offers, a, b) => {
       const { shared, transactions } = batchOf(log, offers);
       const { groups } = admit(transactions, (origin) => (origin === 'a.x' ? a : b));

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
 import { type Chunk, decodeStoredChunk, encodeStoredChunk } from '../../../replica/log/chunk.ts';
@@ -51,8 +51,8 @@ describe('P26: a chunk as bytes', () => {
     ]);
   });
 
-  it('is refused if any byte is changed', () => {
-    fc.assert(
+  it('is refused if any byte is changed', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const bytes = encodeStoredChunk(chunk);
         const index = at % bytes.length;
@@ -64,14 +64,14 @@ describe('P26: a chunk as bytes', () => {
 });
 
 describe('P27: the chunk of a document in a site of format 1', () => {
-  it('is by FNV-1a over collection, a zero and id, in code units', () => {
+  it('is by FNV-1a over collection, a zero and id, in code units', async () => {
     // An independent implementation, over the bytes of UTF-16LE.
     const byBytes = (text: string) => {
       let hash = 0x811c9dc5n;
       for (const byte of Buffer.from(text, 'utf16le')) hash = ((hash ^ BigInt(byte)) * 0x01000193n) & 0xffffffffn;
       return hash;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'binary' }),
         fc.string({ unit: 'binary' }),

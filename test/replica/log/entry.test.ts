@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { shared, transaction } from '../../../replica/contracts/transactions.ts';
@@ -50,8 +50,8 @@ describe('P12: messages that are known by their head', () => {
     return marks;
   };
 
-  it('are not decoded beyond the head, whatever follows it', () => {
-    fc.assert(
+  it('are not decoded beyond the head, whatever follows it', async () => {
+    await fc.assert(
       fc.property(entries, (entry) => {
         const marks = known(entry);
         const bytes = encodeEntry(entry);
@@ -62,14 +62,14 @@ describe('P12: messages that are known by their head', () => {
     );
   });
 
-  it('are decoded if any input of the mark differs', () => {
+  it('are decoded if any input of the mark differs', async () => {
     const changes: readonly ((entry: LogEntry) => LogEntry)[] = [
       (entry) => ({ ...entry, before: markAtStart(entry.before) }),
       (entry) => ({ ...entry, origin: entry.origin === 'x' ? 'y' : 'x' }),
       (entry) => ({ ...entry, firstNumber: entry.firstNumber + 1, lastNumber: entry.lastNumber + 1 }),
       (entry) => ({ ...entry, first: entry.first + 1, last: entry.last + 1 }),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(entries, fc.constantFrom(...changes), (entry, change) => {
         const marks = known(entry);
         const other = change(entry);
@@ -82,16 +82,16 @@ describe('P12: messages that are known by their head', () => {
 });
 
 describe('P2: entries as bytes', () => {
-  it('are the same after encoding and decoding', () => {
-    fc.assert(
+  it('are the same after encoding and decoding', async () => {
+    await fc.assert(
       fc.property(entries, (entry) => {
         expect(plain(decodeEntry(encodeEntry(entry)))).toEqual(plain(entry));
       }),
     );
   });
 
-  it('are refused if any byte is changed', () => {
-    fc.assert(
+  it('are refused if any byte is changed', async () => {
+    await fc.assert(
       fc.property(entries, fc.nat(), fc.integer({ min: 1, max: 255 }), (entry, at, change) => {
         const bytes = encodeEntry(entry);
         const index = at % bytes.length;
@@ -101,8 +101,8 @@ describe('P2: entries as bytes', () => {
     );
   });
 
-  it('are refused if bytes are missing at the end, or too many', () => {
-    fc.assert(
+  it('are refused if bytes are missing at the end, or too many', async () => {
+    await fc.assert(
       fc.property(entries, fc.nat(), (entry, at) => {
         const bytes = encodeEntry(entry);
         expect(() => decodeEntry(bytes.subarray(0, at % bytes.length))).toThrow(MalformedBytesError);
@@ -111,8 +111,8 @@ describe('P2: entries as bytes', () => {
     );
   });
 
-  it('from arbitrary bytes are refused with an error for malformed bytes', () => {
-    fc.assert(
+  it('from arbitrary bytes are refused with an error for malformed bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1000 }), (bytes) => {
         expect(() => decodeEntry(bytes)).toThrow(/malformed|of format/);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import { decodeManifest, encodeManifest } from '../../../replica/log/manifest.ts';
@@ -28,8 +28,8 @@ describe('P20: the manifest as bytes', () => {
     expect(decodeManifest(encodeManifest(first))).toEqual(first);
   });
 
-  it('is refused if any byte is changed', () => {
-    fc.assert(
+  it('is refused if any byte is changed', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const bytes = encodeManifest(manifest);
         const index = at % bytes.length;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { shared, transaction } from '../../../replica/contracts/transactions.ts';
@@ -41,16 +41,16 @@ const runs: fc.Arbitrary<[LogEntry, ...LogEntry[]]> = fc
 const plain = (entries: readonly LogEntry[]) => entries.map((entry) => ({ ...entry, body: [...entry.body] }));
 
 describe('P33: a run of entries', () => {
-  it('returns its entries with their marks', () => {
-    fc.assert(
+  it('returns its entries with their marks', async () => {
+    await fc.assert(
       fc.property(runs, (entries) => {
         expect(plain(decodeRun(encodeRun(entries)))).toEqual(plain(entries));
       }),
     );
   });
 
-  it('does not decode if any byte is changed or missing', () => {
-    fc.assert(
+  it('does not decode if any byte is changed or missing', async () => {
+    await fc.assert(
       fc.property(runs, fc.nat(), fc.integer({ min: 1, max: 255 }), fc.boolean(), (entries, at, change, cut) => {
         const bytes = encodeRun(entries);
         const index = at % bytes.length;

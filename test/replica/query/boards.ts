@@ -2,7 +2,7 @@
  * Random cards of boards, and queries that compound indexes serve. A card has a board `a`, a rank `b`, labels `c` and
  * a status `d`. The values are so few that most filters match more cards than a window has.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { GroupingDefinition } from '../../../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';

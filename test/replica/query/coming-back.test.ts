@@ -1,5 +1,5 @@
 /** Readers that come back: the change since a position, and the change between two results. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
@@ -53,8 +53,8 @@ const size = (change: ResultChange | undefined) =>
     : change.inserted.length + change.updated.length + change.removed.length + change.moved.length;
 
 describe('a reader that resumes', () => {
-  it('L36: receives the change from its result to the present one, from any position', () => {
-    fc.assert(
+  it('L36: receives the change from its result to the present one, from any position', async () => {
+    await fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
         const query = openedLiveQuery(definition, store, 0);
@@ -93,8 +93,8 @@ describe('a reader that resumes', () => {
 });
 
 describe('changeBetween', () => {
-  it('L3: leads from any result to any later one in one change', () => {
-    fc.assert(
+  it('L3: leads from any result to any later one in one change', async () => {
+    await fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
         const query = openedLiveQuery(definition, store, 0);
@@ -116,9 +116,9 @@ describe('changeBetween', () => {
     );
   });
 
-  it('L3, L36: does so for lists of many nodes, too', () => {
+  it('L3, L36: does so for lists of many nodes, too', async () => {
     const turn = fc.array(fc.tuple(fc.nat({ max: 399 }), fc.nat({ max: 9 })), { minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(turn, { maxLength: 6 }), fc.boolean(), (turns, isCut) => {
         const store = new Store();
         store.turn(Array.from({ length: 400 }, (_, n) => ({ kind: 'upsert', id: `d${n}`, fields: { n: n % 10 } })));
@@ -151,8 +151,8 @@ describe('changeBetween', () => {
     );
   });
 
-  it('L3: is as small as the change of a single turn', () => {
-    fc.assert(
+  it('L3: is as small as the change of a single turn', async () => {
+    await fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
         const query = openedLiveQuery(definition, store, 0);

@@ -1,5 +1,5 @@
 /** Random groupings of the documents of store.ts, and the groups of a fresh evaluation. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Group, Grouping, type GroupingDefinition } from '../../../replica/query/aggregates/grouping.ts';
 import type { GroupsChange } from '../../../replica/query/live/live-aggregate.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';

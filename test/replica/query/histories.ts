@@ -1,5 +1,5 @@
 /** Runs many random histories. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 
 const histories = scaled(150);
@@ -10,10 +10,7 @@ const groupSize = 100;
 export const historiesMilliseconds = Math.max(60_000, 1_000 * histories);
 
 /** Like fc.assert. @param share of the usual number of histories */
-export async function assertHistories<History>(
-  property: fc.IProperty<History> | fc.IAsyncProperty<History>,
-  share = 1,
-): Promise<void> {
+export async function assertHistories<History>(property: fc.Property<History>, share = 1): Promise<void> {
   const count = Math.ceil(share * histories);
   for (let done = 0; done < count; done += groupSize) {
     if (done > 0 && done % 10_000 === 0) console.log(`${done} of ${count} histories`);

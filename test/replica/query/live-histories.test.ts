@@ -1,5 +1,5 @@
 /** Live queries and indexes together: random histories of a site, compared with fresh queries after every turn. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { IndexOption } from '../../../replica/query/indexes/index-shape.ts';

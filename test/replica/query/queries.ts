@@ -2,7 +2,7 @@
  * Random filters and orders for the documents of store.ts, and a reference implementation from the words
  * of the API alone.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { valueAt } from '../../../replica/crdt/document.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';

@@ -2,7 +2,7 @@
  * A store of documents with the real merge rules. Each turn is one transaction, and returns the changes
  * for live queries.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyOperations, documentExists } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Writer } from '../../../replica/crdt/version.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DocumentNotFoundError } from '../../../common/errors.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
@@ -136,7 +136,7 @@ async function checkCopies(site: Site, copies: readonly KeptCopy[]): Promise<voi
 describe('changes', () => {
   it('L51, L52, L53, L57: lead a client that pages at random moments to the result of a query', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         await using folder = await temporaryFolder();
         const open = () => openEmbedded(folder.path);
         const site = { replicas: [await open()], open };
@@ -167,7 +167,7 @@ describe('changes', () => {
     };
     for (const copy of copiesOf('cars')) {
       const before = steps;
-      for (let hasMore = true; hasMore; ) hasMore = await copy.readPage(a, 1_000, writeSome);
+      for (let hasMore = true; hasMore;) hasMore = await copy.readPage(a, 1_000, writeSome);
       expect(steps - before).toBeGreaterThan(5);
       expect([copy.has, copy.initial]).toEqual([copy.shouldHave(a), 1]);
     }
@@ -217,7 +217,7 @@ describe('changes', () => {
     );
     // Many histories share one cut, as a replica needs a second to notice it.
     const histories = fc.array(fc.tuple(steps, steps, steps, steps), { minLength: 40, maxLength: 40 });
-    const property = fc.asyncProperty(histories, async (all) => {
+    const property = fc.property(histories, async (all) => {
       const clients = all.map((parts, index) => ({ parts, name: `cars${index}`, copies: copiesOf(`cars${index}`) }));
       for (const { parts, name, copies } of clients) await takeSteps(site, name, copies, parts[0]);
       proxy.cut();
@@ -265,7 +265,7 @@ describe('changes', () => {
     let runs = 0;
     try {
       await fc.assert(
-        fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
+        fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
           runs += 1;
           await play(site, `cars${runs}`, steps);
         }),

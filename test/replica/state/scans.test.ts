@@ -1,5 +1,5 @@
 /** Scans of two replicas, whose documents move through staging, the journal and the prefix into the table. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import { fieldReader } from '../../../replica/query/filters/fields.ts';
@@ -112,10 +112,10 @@ describe('Q4: a scan', () => {
     expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(1_024);
   });
 
-  it('finds what the decoded documents of its version match, whatever is written and merged while it pauses', () => {
+  it('finds what the decoded documents of its version match, whatever is written and merged while it pauses', async () => {
     const steps = fc.array(fc.tuple(fc.boolean(), fc.oneof(writes, siteSteps, questions)), { minLength: 20 });
     const first = fc.array(fc.tuple(fc.boolean(), writes), { minLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(first, steps, fc.constantFrom(0, 100_000), (first, steps, recentDocumentBytes) => {
         const site = new Site();
         const open = (origin: string) => new SiteReplica(site, origin, { recentDocumentBytes, indexes: [] });

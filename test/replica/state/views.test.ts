@@ -1,5 +1,5 @@
 /** Indexes and counts of readers who see other documents than the present ones. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import { nothingImplied } from '../../../replica/query/implied-values.ts';
@@ -57,8 +57,8 @@ describe('L20: the index and the count of a view', () => {
     which: fc.nat(),
   });
 
-  it('show its version and its own writes, however often documents change between two reads', () => {
-    fc.assert(
+  it('show its version and its own writes, however often documents change between two reads', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const { write, begin } = setUp();
         const present = new Map<string, number>();

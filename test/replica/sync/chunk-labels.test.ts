@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chunkInFormat1 } from '../../../replica/log/chunk-format-1.ts';
 import { ChunkLabels } from '../../../replica/sync/snapshots/chunk-labels.ts';
@@ -13,8 +13,8 @@ const begin = { log: 'log', position: 3, mark: '' };
 const labelAt = (position: number) => ({ ...begin, position });
 
 describe('P27: the labels of a generation', () => {
-  it('cover a document up to the label of the first chunk whose range does not end before it', () => {
-    fc.assert(
+  it('cover a document up to the label of the first chunk whose range does not end before it', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(key, { selector: textOf }), key, (keys, document) => {
         const ends = keys.sort((a, b) => compareStrings(textOf(a), textOf(b)));
         const labels = new ChunkLabels(begin);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { logLimits } from '../../../common/limits/log.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
@@ -98,7 +98,7 @@ describe('a follower that receives entries', () => {
   it('has always applied a prefix of the log, whatever is lost, repeated and reordered', async () => {
     const count = 12;
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.integer({ min: 1, max: count }), { maxLength: 40 }), async (positions) => {
+      fc.property(fc.array(fc.integer({ min: 1, max: count }), { maxLength: 40 }), async (positions) => {
         const { site, inside, entry } = behind(count);
         // The log cannot be read, so gossip alone must suffice.
         site.conditions = 'refused';

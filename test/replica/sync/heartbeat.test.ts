@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
@@ -21,7 +21,7 @@ const fieldsOf = (heartbeat: Heartbeat): Record<string, unknown> =>
   JSON.parse(Buffer.from(encodeHeartbeat(heartbeat)).toString());
 
 describe('a heartbeat', () => {
-  it('is equal after encoding and decoding', () => {
+  it('is equal after encoding and decoding', async () => {
     const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });
     const hex = (length: number) =>
       fc.string({ unit: fc.constantFrom(...'0123456789abcdef'), minLength: length, maxLength: length });
@@ -36,7 +36,7 @@ describe('a heartbeat', () => {
       reads: fc.tuple(fc.nat(3), fc.integer({ min: 3, max: 9 })),
       leaving: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(heartbeat, (sent) => {
         expect(decodeHeartbeat(encodeHeartbeat(sent))).toEqual(sent);
       }),
@@ -100,8 +100,8 @@ describe('a heartbeat', () => {
     expect(decodeHeartbeat(Buffer.from(padded.slice(0, -1)))).toEqual(whole);
   });
 
-  it('is decoded, or refused with an error of ours, for any bytes', () => {
-    fc.assert(
+  it('is decoded, or refused with an error of ours, for any bytes', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array(),

@@ -1,6 +1,6 @@
 /** Entries that are too large for one turn, or too many. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
@@ -113,7 +113,7 @@ describe('P93: an entry that is too large for one turn', () => {
       fc.constant({ kind: 'pass' as const }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { site, inside } = follows();
         const pushed: Promise<string>[] = [];
         let last = 0;

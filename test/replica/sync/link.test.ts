@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Link, type LinkEvent, type LinkKind, linkKinds, linkTable } from '../../../replica/sync/link.ts';
 
@@ -103,8 +103,8 @@ describe('the link to the site', () => {
     expect(statusChanges()).toBe(1);
   });
 
-  it('becomes attached only by opening, or by a successful append', () => {
-    fc.assert(
+  it('becomes attached only by opening, or by a successful append', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...events)), (happened) => {
         const link = new Link({ now: () => {} });
         for (const event of happened) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailableError } from '../../../common/errors.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
@@ -108,7 +108,7 @@ describe('a commit', () => {
   it('L66: of many documents selects those that match at the commit, whatever was written since they were found', async () => {
     const writes = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.boolean()), { maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(writes, fc.nat(3), async (written, own) => {
+      fc.property(writes, fc.nat(3), async (written, own) => {
         const { inside, transactions, stage } = setUp();
         const transaction = transactions.begin();
         // A write of the transaction itself may change what it selects.

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { partitionPoint } from '../../../replica/values/binary-search.ts';
 
-it('finds the first index at which a predicate fails, with few calls', () => {
-  fc.assert(
+it('finds the first index at which a predicate fails, with few calls', async () => {
+  await fc.assert(
     fc.property(fc.nat(100), fc.array(fc.nat(50), { maxLength: 200 }), fc.nat(51), (from, unsorted, limit) => {
       const sorted = unsorted.sort((a, b) => a - b);
       let asked = 0;

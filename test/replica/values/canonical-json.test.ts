@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 
@@ -14,8 +14,8 @@ function reordered(json: unknown): unknown {
   );
 }
 
-it('is the same text for equal values, and parses to the value', () => {
-  fc.assert(
+it('is the same text for equal values, and parses to the value', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const json: unknown = JSON.parse(JSON.stringify(value));
       const text = canonicalJson(json);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decimalKey, isDecimal } from '../../../replica/values/decimal.ts';
 import { compareStrings } from '../../../replica/values/value.ts';
@@ -13,12 +13,12 @@ describe('a decimal', () => {
     expect(isDecimal(text)).toBe(false);
   });
 
-  it('has a key that sorts by value, and is the same for equal numbers', () => {
+  it('has a key that sorts by value, and is the same for equal numbers', async () => {
     const digits = fc.string({ unit: fc.constantFrom('0', '1', '5', '9'), maxLength: 4 });
     const decimals = fc
       .tuple(fc.boolean(), fc.bigInt(0n, 20_000n), digits)
       .map(([isNegative, whole, fraction]) => `${isNegative ? '-' : ''}${whole}${fraction && `.${fraction}`}`);
-    fc.assert(
+    await fc.assert(
       fc.property(decimals, decimals, (a, b) => {
         // Doubles hold numbers with so few digits apart.
         expect(Math.sign(compareStrings(decimalKey(a), decimalKey(b)))).toBe(Math.sign(Number(a) - Number(b)) + 0);

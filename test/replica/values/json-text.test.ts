@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
 import { jsonLimits } from '../../../common/limits/json.ts';
@@ -46,8 +46,8 @@ describe('the JSON of a request', () => {
     expect(refusedArgument(text)).toBeUndefined();
   });
 
-  it('is accepted for all values that JavaScript writes', () => {
-    fc.assert(
+  it('is accepted for all values that JavaScript writes', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.double({ noNaN: true, noDefaultInfinity: true }), (value, number) => {
         const text = JSON.stringify({ value, number, long: '12345678901234567' });
         expect(refusedArgument(text)).toBeUndefined();
@@ -55,8 +55,8 @@ describe('the JSON of a request', () => {
     );
   });
 
-  it('keeps exactly the integers that JavaScript prints unchanged', () => {
-    fc.assert(
+  it('keeps exactly the integers that JavaScript prints unchanged', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 70n), max: 2n ** 70n }), (integer) => {
         const isExact = BigInt(Number(integer)) === integer || String(Number(integer)) === String(integer);
         expect(keepsDigits(String(integer))).toBe(isExact);
@@ -93,12 +93,12 @@ describe('JSON before it is parsed', () => {
     expect(jsonProblem(text)).toBeUndefined();
   });
 
-  it('is counted by its values', () => {
+  it('is counted by its values', async () => {
     const count = (value: unknown): number =>
       typeof value === 'object' && value !== null
         ? Object.values(value).reduce((sum: number, member) => sum + count(member), 1)
         : 1;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.integer({ min: 0, max: 3 }), (value, spaces) => {
         const rest = values - 1 - count(value);
         const text = (more: number) => `[${array('0', rest - 1 + more)},${JSON.stringify(value, undefined, spaces)}]`;
@@ -109,8 +109,8 @@ describe('JSON before it is parsed', () => {
     );
   });
 
-  it('is left to the parser if it is invalid', () => {
-    fc.assert(
+  it('is left to the parser if it is invalid', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         expect(jsonProblem(`${text}${padding}`)).toBeUndefined();
       }),

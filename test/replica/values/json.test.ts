@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -29,8 +29,8 @@ const isWritable = (value: Value): boolean => {
 };
 
 describe('values from JSON', () => {
-  it('convert back to the same JSON', () => {
-    fc.assert(
+  it('convert back to the same JSON', async () => {
+    await fc.assert(
       fc.property(values.filter(isWritable), (value) => {
         const json: unknown = JSON.parse(JSON.stringify(jsonFromValue(value)));
         // JSON text loses the sign of -0.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -18,9 +18,9 @@ describe('keypaths', () => {
     expect(parseKeypath(text, 'path')).toEqual(path);
   });
 
-  it('are formatted so that they parse to the same path', () => {
+  it('are formatted so that they parse to the same path', async () => {
     expect(formatKeypath(['a', 'x.y', 'b', '', '"'])).toBe('a["x.y"].b[""]["\\""]');
-    fc.assert(
+    await fc.assert(
       fc.property(paths, (path) => {
         expect(parseKeypath(formatKeypath(path), 'path')).toEqual(path);
       }),

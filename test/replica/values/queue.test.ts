@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Queue } from '../../../replica/values/queue.ts';
 
@@ -33,8 +33,8 @@ function take(queue: Queue<Item>, model: Item[], step: Step): void {
 }
 
 describe('a queue', () => {
-  it('behaves like an array', () => {
-    fc.assert(
+  it('behaves like an array', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100 }), fc.nat(), fc.nat(), (steps, from, to) => {
         const queue = new Queue<Item>();
         const model: Item[] = [];
@@ -52,8 +52,8 @@ describe('a queue', () => {
     );
   });
 
-  it('finds the first item for which a predicate fails', () => {
-    fc.assert(
+  it('finds the first item for which a predicate fails', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100 }), fc.nat(100), (steps, limit) => {
         const queue = new Queue<Item>();
         const model: Item[] = [];

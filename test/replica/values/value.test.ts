@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   AttachmentToken,
@@ -67,8 +67,8 @@ describe('values', () => {
     }
   });
 
-  it('have a total order that agrees with equality', () => {
-    fc.assert(
+  it('have a total order that agrees with equality', async () => {
+    await fc.assert(
       fc.property(values, values, values, (a, b, c) => {
         expect(Math.sign(compareValues(a, b)) + Math.sign(compareValues(b, a))).toBe(0);
         expect(compareValues(a, b) === 0).toBe(equalValues(a, b));
@@ -81,8 +81,8 @@ describe('values', () => {
     );
   });
 
-  it('are sorted by this order if they are strings, too', () => {
-    fc.assert(
+  it('are sorted by this order if they are strings, too', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary' })), (many) => {
         expect(sortStrings([...many])).toEqual(many.toSorted(compareValues));
       }),
@@ -98,12 +98,12 @@ describe('values', () => {
     expect(equalValues(1, true)).toBe(false);
   });
 
-  it('are ordered by code point if they are strings, like their UTF-8 bytes', () => {
+  it('are ordered by code point if they are strings, like their UTF-8 bytes', async () => {
     const text = fc.string({
       unit: fc.constantFrom('a', 'é', '\ud7ff', '\ue000', '\uffff', '\u{10000}', '\u{10ffff}'),
     });
     const bytes = (value: string) => Buffer.from(value, 'utf8');
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (a, b) => {
         expect(Math.sign(compareStrings(a, b))).toBe(Buffer.compare(bytes(a), bytes(b)));
       }),

@@ -1,5 +1,5 @@
 /** Unique values at one replica: each way in which a value comes or goes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
@@ -135,7 +135,7 @@ it('C3, C20: refuses exactly the transactions that would end with a duplicate, a
     Object.values(seats).flatMap(({ team, user }) => (team && user ? `${team} ${user}` : []));
   let refused = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 4 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 4 }), async (steps) => {
       // One transaction cannot both remove and upsert a document.
       fc.pre(steps.every((one) => steps.every(({ id, fields }) => id !== one.id || !fields === !one.fields)));
       const before: Record<string, Seat> = stored('seats');

@@ -1,5 +1,5 @@
 /** `onCreate` and `onWrite`, for members of a team. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { anonymous } from '../../../access/principal.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -268,7 +268,7 @@ describe('fields that the server sets', () => {
     const othersOf = (page: unknown) => ['meta.note', 'meta.last.n'].map((path) => memberAt(page, path) ?? null);
     let pages = 0;
     await fc.assert(
-      fc.asyncProperty(write, async (mutationOf) => {
+      fc.property(write, async (mutationOf) => {
         const id = `p${pages++}`;
         const first = `{ _id: "${id}", team: "red", meta: { note: "a", last: { n: 1 } } }`;
         await Promise.all([site.ann.upsert('pages', first), site.admin.upsert('plain', first)]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Api, openApi } from '../api.ts';
 
@@ -134,7 +134,7 @@ describe('a live aggregate', () => {
     await watched.next();
     let shown: unknown = [];
     await fc.assert(
-      fc.asyncProperty(documents, async (document) => {
+      fc.property(documents, async (document) => {
         const before = JSON.stringify(await fresh(variables));
         await write('random', [document]);
         const groups = await fresh(variables);

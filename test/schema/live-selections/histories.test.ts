@@ -1,5 +1,5 @@
 /** Random selections over random histories: what a client makes of the events equals a fresh query. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { operator } from '../../access/rights.ts';
 import { scaled } from '../../seed.ts';
@@ -231,7 +231,7 @@ async function run(history: History): Promise<void> {
 describe('a subscription with any selection', () => {
   it(
     'L64, L72, L73, L75: equals a fresh query, for the admin and for a member, at slow clients and at those that resume',
-    () => fc.assert(fc.asyncProperty(histories, run), { numRuns: scaled(50) }),
+    () => fc.assert(fc.property(histories, run), { numRuns: scaled(50) }),
     scaled(100_000),
   );
 });

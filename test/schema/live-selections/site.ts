@@ -77,12 +77,12 @@ export class Client extends TestReader implements Disposable {
   async answers(): Promise<readonly TestAnswer[]> {
     const answers: TestAnswer[] = [];
     // The execution of an event may find that it is outdated, and cause another one (L75).
-    for (let known = -1; known < answers.length; ) {
+    for (let known = -1; known < answers.length;) {
       known = answers.length;
       ticks += 1;
       const tick = JSON.stringify({ tick: { tick: { n: ticks } } });
       await write(this.#api, ['ticks', 't', { n: ticks }]);
-      for (let isThere = false; !isThere || this.unread.length > 0; ) {
+      for (let isThere = false; !isThere || this.unread.length > 0;) {
         const answer = await this.next();
         if (answer === undefined) return answers;
         const text = JSON.stringify(answer.data);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { boolean, collection, float, int, reference, string } from '../../../definitions/language.ts';
@@ -165,7 +165,7 @@ describe('a live query that follows references', () => {
       let watched: Subscription = await watch();
       let event = await watched.next();
       await fc.assert(
-        fc.asyncProperty(transactions, fc.nat(4), async (transaction, resumes) => {
+        fc.property(transactions, fc.nat(4), async (transaction, resumes) => {
           if (resumes === 0) await watched[Symbol.asyncDispose]();
           await write(transaction.join(' '));
           if (resumes === 0) {

@@ -1,5 +1,5 @@
 /** All ways to write, compare, order and group a value agree, however it is spelt. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import { anonymous } from '../../../access/principal.ts';
@@ -163,7 +163,7 @@ it.each(kinds)(
     ] as const;
     const remove =
       'mutation ($kind: String!, $where: Filter!, $all: Boolean) { removeMany(collection: $kind, where: $where, all: $all) { ids } }';
-    const property = fc.asyncProperty(...cases, conditions, async (documents, asked, [removal, operand]) => {
+    const property = fc.property(...cases, conditions, async (documents, asked, [removal, operand]) => {
       await admin.run(remove, { kind, where: {}, all: true });
       for (const [id, document] of documents.entries()) await write(kind, String(id), document);
       const meanings = documents.map(({ meaning }) => meaning);

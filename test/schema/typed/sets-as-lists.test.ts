@@ -1,5 +1,5 @@
 /** Sets with indexes and without, against plain arrays. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, id, setOf, string } from '../../../definitions/language.ts';
@@ -45,7 +45,7 @@ it('D21, D23, L21: filters and groups of a set equal those of its members, live 
   await using live = await api.subscribe(`subscription ${groupsQuery('indexeds')}`);
   await live.next();
 
-  for (const { _id, kind: wanted, labels, sought } of fc.sample(step, scaled(40))) {
+  for (const { _id, kind: wanted, labels, sought } of await fc.sample(step, { numRuns: scaled(40) })) {
     const former = model.get(_id);
     // A text in the place of the set has no members to change.
     const kind = (former === undefined || texts.has(_id)) && wanted !== 'list' ? 'upsert' : wanted;

@@ -2,7 +2,7 @@
  * Random values of each kind in random spellings. A value's meaning is an integer, by which values are
  * equal and ordered.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeGlobalId } from '../../../resolvers/global-ids.ts';
 
 export type Spelling = string | number;

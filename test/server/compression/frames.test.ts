@@ -1,6 +1,6 @@
 /** Compressed frames that the server writes, and fragments that it receives. */
 import { constants, inflateRawSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { httpLimits } from '../../../common/limits/http.ts';
 import { deflated, storedBlocks } from '../../../server/compression/deflated-message.ts';
@@ -8,8 +8,8 @@ import { InflatedFragments } from '../../../server/compression/inflated-fragment
 
 const lengths = fc.constantFrom(0, 1, 125, 126, 65_535, 65_536, 140_000);
 
-it('a head of any length and a shared tail inflate as one message', () => {
-  fc.assert(
+it('a head of any length and a shared tail inflate as one message', async () => {
+  await fc.assert(
     fc.property(lengths, fc.string({ unit: 'grapheme' }), (length, text) => {
       const [head, tail] = ['h'.repeat(length), text.repeat(20)];
       const parts = [Buffer.from(storedBlocks(head), 'latin1'), deflated(tail), Buffer.of(0, 0, 255, 255)];
@@ -24,8 +24,8 @@ function frame(flags: number, length: number) {
   return Buffer.concat([Buffer.of(flags, ...head), Buffer.alloc(4 + length, 0x81)]);
 }
 
-it('counts compressed fragments at their worst until their message ends, however the bytes arrive', () => {
-  fc.assert(
+it('counts compressed fragments at their worst until their message ends, however the bytes arrive', async () => {
+  await fc.assert(
     fc.property(lengths, lengths, fc.constantFrom(3, 100, 70_000), (first, second, size) => {
       const fragments = new InflatedFragments();
       const after = (...frames: Buffer[]) => {

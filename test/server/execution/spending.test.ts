@@ -51,7 +51,7 @@ function openSpending(settings = {}) {
   };
   /** Runs the event loop. */
   const pass = async (milliseconds: number) => {
-    for (const end = timers.now() + milliseconds; timers.now() < end; ) {
+    for (const end = timers.now() + milliseconds; timers.now() < end;) {
       for (let hop = 0; hop < 4; hop += 1) await undefined;
       const calls = nextTurn.splice(0);
       if (calls.length === 0) timers.advance(10);

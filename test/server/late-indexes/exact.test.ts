@@ -3,7 +3,7 @@
  * index and always equals `rank`, so one operation can ask the same of an index and of a scan, at one version.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import * as z from 'zod';
 import { IndexStore } from '../../../replica/state/indexes/index-store.ts';
@@ -56,7 +56,7 @@ it('L21: a query that has waited for an index finds what a scan finds', async ()
   const { indexes } = reads;
   let waits = 0;
 
-  const round = fc.asyncProperty(fc.boolean(), fc.array(operation, { minLength: 8 }), async (isLost, operations) => {
+  const round = fc.property(fc.boolean(), fc.array(operation, { minLength: 8 }), async (isLost, operations) => {
     reads.reset();
     deferrals.mockClear();
     indexes.defer('issues');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { sinkLimits } from '../../../common/limits/sinks.ts';
 import {
@@ -152,7 +152,7 @@ it('O31: shows a member the same events in two worlds that differ in what the me
   let seenChanges = 0;
 
   await fc.assert(
-    fc.asyncProperty(fc.array(write, { minLength: 2, maxLength: 6 }), async (writes) => {
+    fc.property(fc.array(write, { minLength: 2, maxLength: 6 }), async (writes) => {
       const worlds: unknown[] = [];
       for (const hasSecrets of [false, true]) {
         const { cursor } = await pull(site, 'cards?after=now');

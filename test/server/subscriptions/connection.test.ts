@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { socketLimits } from '../../../common/limits/sockets.ts';
 import type { Result } from '../../../server/operation/result.ts';
@@ -80,7 +80,7 @@ describe('a connection', () => {
     expect(counter.executed).toBe(2);
   });
 
-  it('L32, L33: loses nothing and keeps the order while subscriptions come and go, and its client reads or not', () => {
+  it('L32, L33: loses nothing and keeps the order while subscriptions come and go, and its client reads or not', async () => {
     const steps = fc.array(
       fc.oneof(
         { weight: 4, arbitrary: fc.constant('add' as const) },
@@ -90,7 +90,7 @@ describe('a connection', () => {
       ),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 400 }), (script, unsentBytes) => {
         const { counter, open } = opened();
         const reader = new TestReader({ unsentBytes });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import { allRoughBytes, jsonPieces, roughBytes } from '../../../server/traffic/json-pieces.ts';
@@ -20,8 +20,8 @@ const values = fc.anything({
 });
 
 describe('JSON that is written in pieces', () => {
-  it('equals the output of JSON.stringify, whatever the size of the pieces', () => {
-    fc.assert(
+  it('equals the output of JSON.stringify, whatever the size of the pieces', async () => {
+    await fc.assert(
       fc.property(values, fc.integer({ min: 1, max: 200 }), (value, size) => {
         expect([...jsonPieces({ value, list: [value] }, size)].join('')).toBe(JSON.stringify({ value, list: [value] }));
       }),

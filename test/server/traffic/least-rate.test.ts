@@ -1,12 +1,12 @@
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LeastRate } from '../../../server/traffic/least-rate.ts';
 
 it('cuts off exactly the exchanges that have not ended, in whichever order and however often the others end', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(5), { maxLength: 8 }), async (ended) => {
+    fc.property(fc.array(fc.nat(5), { maxLength: 8 }), async (ended) => {
       const leastRate = new LeastRate(
         () => 0,
         () => {},

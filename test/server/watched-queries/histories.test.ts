@@ -1,5 +1,5 @@
 /** Random histories on two replicas: what a client makes of the patches equals a fresh query. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { at } from '../../schema/live-selections/site.ts';
 import { scaled, seed } from '../../seed.ts';
@@ -71,7 +71,7 @@ it('L82, L83, L85: patched results equal fresh queries after random writes and c
     [ann, bob, annAtB].flatMap((user) => queries.map(async (query) => ({ user, ...(await user.watch(query)) }))),
   );
 
-  for (const [step, burst] of fc.sample(bursts, { seed, numRuns: scaled(40) }).entries()) {
+  for (const [step, burst] of (await fc.sample(bursts, { seed, numRuns: scaled(40) })).entries()) {
     const tokens = await Promise.all(burst.map(({ isAtA, transaction }) => write(isAtA ? a : b, ...transaction)));
     const query = String(queries[step % queries.length]);
     for (const token of tokens) await Promise.all([ann, bob, annAtB].map((user) => user.caughtUp(token)));

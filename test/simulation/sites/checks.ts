@@ -72,8 +72,9 @@ export class HubStates {
     }
     const own = documentsOf(prefix);
     for (const key of new Set([...theirs.keys(), ...own.keys()])) {
-      const there = theirs.get(key);
-      const expected = there && this.#scopes.get(scope)?.has(there, there.state) ? there.state : undefined;
+      const there: ReturnType<Documents['get']> = theirs.get(key);
+      const expected: DocumentState | undefined =
+        there && this.#scopes.get(scope)?.has(there, there.state) ? there.state : undefined;
       assert(open.has(key) || showsSame(own.get(key)?.state, expected), `${key} is not as the hub had it`);
     }
   }

@@ -275,7 +275,7 @@ it('pages through a collection for the admin, past the rest of a large transacti
 
   type Page = { nodes: [object]; pageInfo: { hasNextPage: boolean; endCursor: string } };
   const seen = [];
-  for (let after: string | null | false = null; after !== false; ) {
+  for (let after: string | null | false = null; after !== false;) {
     const { history }: { history: Page } = Object(
       await site.run(`{ history(collection: "parts", first: 1, perTransaction: 2, after: ${JSON.stringify(after)}) {
       nodes { kind documentId transactionSize } pageInfo { hasNextPage endCursor } } }`),

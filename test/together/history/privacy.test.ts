@@ -1,5 +1,5 @@
 /** What the history and the feeds of a clinic keep from visitors, from nurses and from the next ward. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createClient } from 'graphql-ws';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
@@ -192,7 +192,7 @@ describe.each([
     const site = await openClinic(options);
     const step = fc.record({ ward: fc.constantFrom('a', 'b'), edits: fc.boolean(), reads: fc.boolean() });
     let stories = 0;
-    const property = fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 8 }), async (steps) => {
+    const property = fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), async (steps) => {
       const chart = `c${++stories}`;
       const note = `notes/${chart}`;
       await write(site, put(`charts/${chart}`, 'ward: "a"'), put(note, `chart: "${chart}", text: "0"`));

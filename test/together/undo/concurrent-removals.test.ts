@@ -1,6 +1,6 @@
 /** Two orders get the same writes from a writer that is cut off. Only one of them suffers a mistake and its undo. */
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { undoLimits } from '../../../common/limits/history.ts';
 import { scaled, seed } from '../../seed.ts';
@@ -56,7 +56,10 @@ const story = fc.record({
 describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
   it('takes what it would have taken without the mistakes and their undos', async () => {
     const { near, far, link } = await open();
-    const stories = fc.sample(story, { seed, numRuns: scaled(25) }).map((one, index) => ({ ...one, id: `${index}` }));
+    const stories = (await fc.sample(story, { seed, numRuns: scaled(25) })).map((one, index) => ({
+      ...one,
+      id: `${index}`,
+    }));
     const made = new Map<string, string[]>();
     const madeOffline: string[] = [];
     const skipped = new Set<string>();

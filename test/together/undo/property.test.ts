@@ -1,5 +1,5 @@
 /** Random transactions on documents without a definition: registers, nested maps, whole objects and counters. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, it } from 'vitest';
 import type { DocumentNode } from '../../../replica/crdt/document-node.ts';
 import { shownType } from '../../../replica/crdt/node.ts';
@@ -95,7 +95,7 @@ async function openPlayer(isSpoke = false) {
 
 it('H20, H21: without later writes in effect, each undo and each redo restores exactly what was shown', async () => {
   const play = await openPlayer();
-  const property = fc.asyncProperty(transactions, async (given) => {
+  const property = fc.property(transactions, async (given) => {
     const { made, shown, undo } = await play(given);
     const undone = [];
     for (const { id, before, after } of made.toReversed()) {
@@ -112,7 +112,7 @@ it('H20, H21: without later writes in effect, each undo and each redo restores e
 
 it('H20, H23: an undo changes no later write, and a second undo changes nothing', async () => {
   const play = await openPlayer();
-  const property = fc.asyncProperty(transactions, async (given) => {
+  const property = fc.property(transactions, async (given) => {
     const {
       made: [mistake, ...later],
       shown,
@@ -148,7 +148,7 @@ it.for(['hub', 'spoke'])(
   'H35: at a %s, writes that have seen each other need no completion, in whichever order they are undone and redone',
   async (site) => {
     const play = await openPlayer(site === 'spoke');
-    const property = fc.asyncProperty(transactions, fc.array(fc.nat(4), { minLength: 6 }), async (given, picks) => {
+    const property = fc.property(transactions, fc.array(fc.nat(4), { minLength: 6 }), async (given, picks) => {
       const { made, completions, undo } = await play(given);
       const ids = made.map(({ id }) => id);
       for (const pick of picks) {

@@ -1,5 +1,5 @@
 /** U7. Two replicas share a store: one deletes a content while the other stores it again. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import type { BlobStore } from '../../../uploads/blobs/blob-store.ts';
@@ -53,12 +53,12 @@ it('U7: an accepted upload outlives the deletes of other replicas, in any order 
   const outcomes = new Set<string>();
 
   await fc.assert(
-    fc.asyncProperty(fc.infiniteStream(fc.nat()), async (choices) => {
+    fc.property(fc.iterator(fc.nat(), { minLength: Infinity }), async (choices) => {
       const waiting: (() => void)[] = [];
       let running = 3;
       // The next call takes effect once each replica waits for the store, or has finished.
       const goOn = () => {
-        if (running > 0 && waiting.length === running) waiting.splice(choices.next().value % running, 1)[0]?.();
+        if (running > 0 && waiting.length === running) waiting.splice((choices.next().value ?? 0) % running, 1)[0]?.();
       };
       const turn = () =>
         new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ChunkWindow } from '../../../uploads/transfer/chunk-window.ts';
 
@@ -8,8 +8,8 @@ const sha256 = '';
 const bytesAt = (offset: number, length: number) =>
   Uint8Array.from({ length }, (_, index) => 1 + ((offset + index) % 251));
 
-it('T4: delivers every byte once and in order, in whatever order chunks arrive, and never requests more than the window', () => {
-  fc.assert(
+it('T4: delivers every byte once and in order, in whatever order chunks arrive, and never requests more than the window', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 300 }),
       fc.nat(299),

@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { transferLimits } from '../../../common/limits/transfers.ts';
 import type { Progress } from '../../../uploads/transfer/download.ts';
@@ -322,7 +322,7 @@ describe('a fetch', () => {
 
   it('T5, T6, T7: ends with the right bytes whatever is lost, repeated or reordered, as long as a holder lives', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer(),
         fc.record({
           loss: fc.double({ min: 0, max: 0.1, noNaN: true }),

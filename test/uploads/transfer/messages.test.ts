@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { transferLimits } from '../../../common/limits/transfers.ts';
@@ -34,8 +34,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages between replicas', () => {
-  it('are equal after encoding and decoding', () => {
-    fc.assert(
+  it('are equal after encoding and decoding', async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         const received = decodeMessage(encodeMessage(sent));
         expect(received.kind === 'chunk' ? { ...received, bytes: Uint8Array.from(received.bytes) } : received).toEqual(
@@ -59,8 +59,8 @@ describe('messages between replicas', () => {
     expect(Buffer.from(chunk).toString('hex')).toBe(`010403612e78${'0f'.repeat(32)}000000000000010207`);
   });
 
-  it('T9: are decoded, or refused with an error of ours, for arbitrary bytes', () => {
-    fc.assert(
+  it('T9: are decoded, or refused with an error of ours, for arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(refusalOf(bytes)).toSatisfy(
           (error) => error === undefined || error instanceof MalformedBytesError || error instanceof UnknownFormatError,
@@ -69,8 +69,8 @@ describe('messages between replicas', () => {
     );
   });
 
-  it('T9: are refused if any byte is missing, except at the end of a chunk', () => {
-    fc.assert(
+  it('T9: are refused if any byte is missing, except at the end of a chunk', async () => {
+    await fc.assert(
       fc.property(
         message.filter(({ kind }) => kind !== 'chunk'),
         fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
@@ -82,8 +82,8 @@ describe('messages between replicas', () => {
     );
   });
 
-  it('T11: are refused if a bit of a chunk is another one, behind its kind', () => {
-    fc.assert(
+  it('T11: are refused if a bit of a chunk is another one, behind its kind', async () => {
+    await fc.assert(
       fc.property(checkedChunk, fc.nat(), fc.nat(7), (sent, place, bit) => {
         const bytes = encodeMessage(sent);
         const damaged = 2 + (place % (bytes.length - 2));

@@ -1,6 +1,6 @@
 /** Three replicas fetch and evict contents while they crash and lose one another, in virtual time. */
 import { buffer } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { scaled } from '../../seed.ts';
 import { there } from '../../servers/there.ts';
@@ -22,7 +22,7 @@ const event = fc.oneof(
 
 it('T5, T6, T7: every content that a replica has can be fetched everywhere in the end, byte for byte', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer(),
       fc.array(replica, { minLength: contents.length, maxLength: contents.length }),
       fc.array(event, { maxLength: 30 }),

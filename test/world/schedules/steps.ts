@@ -15,8 +15,7 @@ export const users = [...devices, 'dee', 'eve'] as const;
 
 /** Somebody at a device, or somebody who sends requests to a server. */
 export type Actor =
-  | { readonly user: DeviceName; readonly server?: undefined }
-  | { readonly user: string; readonly server: ServerName };
+  { readonly user: DeviceName; readonly server?: undefined } | { readonly user: string; readonly server: ServerName };
 
 /** The value of `photo` is the content of a file. */
 export type Values = Readonly<Partial<Record<Field, string>>>;

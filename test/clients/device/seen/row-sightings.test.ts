@@ -1,5 +1,5 @@
 /** The memory of a tab for the rows that it does not sync. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { RowSightings } from '../../../../clients/client/seen/row-sightings.ts';
 import { syncLimits } from '../../../../common/limits/devices.ts';
@@ -13,7 +13,7 @@ const servedAt = (position: number) => {
 
 const positionOf = (token: string | undefined) => token && decodeToken(token, 'token').position;
 
-it('a form gets the latest answer from before it opened, or an older one once many forms have opened', () => {
+it('a form gets the latest answer from before it opened, or an older one once many forms have opened', async () => {
   const answer = fc.record({ row: fc.constantFrom('a', 'b'), position: fc.integer({ min: 1, max: 50 }) });
   const steps = fc.array(fc.oneof(answer, fc.constant('form' as const)), { maxLength: 60, size: 'max' });
   const property = fc.property(steps, (steps) => {
@@ -39,7 +39,7 @@ it('a form gets the latest answer from before it opened, or an older one once ma
       }
     }
   });
-  fc.assert(property, { numRuns: scaled(300) });
+  await fc.assert(property, { numRuns: scaled(300) });
 });
 
 it('forgets the row that was shown longest ago', () => {

@@ -1,6 +1,6 @@
 /** V36. Both halves of a comparison, without a network. */
 import { hash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Summarised, summarise, withRemovedIds } from '../../../../clients/sync/summaries.ts';
 import { digestOf } from '../../../../common/comparison/digest.ts';
@@ -15,7 +15,7 @@ import { rowDigester } from '../../../../resolvers/sync/summary.ts';
 const rowsOf = (name: string, length: number, text = '') =>
   Array.from({ length }, (_, at): [string, SyncRow] => [name + at, { value: { _id: name + at, text } }]);
 
-it('V36: ends with the rows of the server in a few rounds, and sends only those that differ', () => {
+it('V36: ends with the rows of the server in a few rounds, and sends only those that differ', async () => {
   const count = fc.oneof(fc.nat(5), fc.nat(800));
   const property = fc.property(count, count, count, count, (same, edited, gained, lost) => {
     const device = new Map([...rowsOf('s', same), ...rowsOf('e', edited), ...rowsOf('l', lost)]);
@@ -36,10 +36,10 @@ it('V36: ends with the rows of the server in a few rounds, and sends only those 
     expect(sent).toBe(edited + gained);
     expect(rounds).toBeLessThanOrEqual(5);
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });
 
-it('gives two values one digest just if they are the same JSON', () => {
+it('gives two values one digest just if they are the same JSON', async () => {
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       fc.constantFrom('', 'a', 'a\0', '1', 'null', 1, 0, -0, null, true),
@@ -47,7 +47,7 @@ it('gives two values one digest just if they are the same JSON', () => {
       fc.dictionary(fc.constantFrom('a', 'b', '0'), tie('value'), { maxKeys: 2 }),
     ),
   }));
-  const values = fc.sample(value, { seed: 1, numRuns: 5_000 });
+  const values = await fc.sample(value, { seed: 1, numRuns: 5_000 });
   const texts = values.map((one) => canonicalJson(JSON.parse(JSON.stringify(one))));
   const digests = values.map((one) => digestOf(one, 1n));
 

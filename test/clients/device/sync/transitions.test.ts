@@ -1,5 +1,5 @@
 /** The state of the sync, without a server. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { finalErrors, RequestError } from '../../../../clients/connection/request-error.ts';
 import {
@@ -35,7 +35,7 @@ function served(before: SyncState, run: number, hasMore = false): SyncState {
   return heard(state, run, { changes, hasMore, isLast: !hasMore && isLoad(state, run) });
 }
 
-it('V37: ends live with just the wanted scopes, whatever has happened before', () => {
+it('V37: ends live with just the wanted scopes, whatever has happened before', async () => {
   const names = fc.subarray(['a', 'b', 'c', 'd', 'e', 'f']);
   const kinds = fc.constantFrom('want', 'want', 'grow', 'part', 'whole', 'whole', 'amend', 'lost', 'former', 'refused');
   const steps = fc.array(fc.tuple(kinds, names, fc.nat()), { maxLength: 30, size: 'max' });
@@ -61,7 +61,7 @@ it('V37: ends live with just the wanted scopes, whatever has happened before', (
     expect(state.whole.scopes.map(({ collection }) => collection).sort()).toEqual(wanted);
     expect([state.phase.kind, hasAllScopes(state), loadingOf(state)]).toEqual(['live', true, undefined]);
   });
-  fc.assert(property, { seed: 1, numRuns: 1_000 });
+  await fc.assert(property, { seed: 1, numRuns: 1_000 });
 });
 
 it.each([

@@ -126,7 +126,7 @@ export async function openWorkspaces(count: number, collections: unknown = defin
     async expectInSync(client: Client, length: number, { where }: { collection?: string; where?: object } = {}) {
       await world.within(600_000, client.synced());
       let found = 0;
-      for (let page = { hasNextPage: true, endCursor: null }; page.hasNextPage; ) {
+      for (let page = { hasNextPage: true, endCursor: null }; page.hasNextPage;) {
         const variables = { where, after: page.endCursor };
         const { data } = await site.at(0).ask(list, variables, bearer(device.token ?? ''));
         expect(await client.execute(list, variables)).toEqual({ data, extensions: { source: 'device' } });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ExactSum } from '../../../../replica/query/aggregates/exact-sum.ts';
 
@@ -24,8 +24,8 @@ describe('an exact sum', () => {
     expect(sumOf(values).value).toEqual(expected);
   });
 
-  it('is the nearest double, whatever the order', () => {
-    fc.assert(
+  it('is the nearest double, whatever the order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e300, max: 1e300 })), (values) => {
         const { value } = sumOf(values);
         expect(sumOf(values.toReversed()).value).toBe(value);
@@ -37,9 +37,9 @@ describe('an exact sum', () => {
     );
   });
 
-  it('of two doubles is what adding them gives, and half of it what dividing gives', () => {
+  it('of two doubles is what adding them gives, and half of it what dividing gives', async () => {
     const doubles = fc.double({ noNaN: true, min: -1e300, max: 1e300 });
-    fc.assert(
+    await fc.assert(
       fc.property(doubles, doubles, (a, b) => {
         const sum = sumOf([a, b]);
         expect(Number(sum.value)).toBe(a + b + 0);

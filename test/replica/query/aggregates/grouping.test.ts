@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Grouping, type GroupingDefinition } from '../../../../replica/query/aggregates/grouping.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
@@ -30,8 +30,8 @@ function groupsOf(all: readonly StoredDocument[], mayShrink = false) {
 }
 
 describe('groups', () => {
-  it('L61: do not depend on the order in which documents come and go', () => {
-    fc.assert(
+  it('L61: do not depend on the order in which documents come and go', async () => {
+    await fc.assert(
       fc.property(documents, documents, (staying, leaving) => {
         const [stay, leave] = [staying, leaving].map((all) =>
           all.map((fields) => writtenDocument('cars', 'a', fields)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldReader } from '../../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
@@ -44,8 +44,8 @@ const sets: fc.Arbitrary<KeySet> = fc.letrec<{ set: KeySet }>((tie) => ({
 })).set;
 
 describe('sets of keys', () => {
-  it('L17: have the union, intersection and complement of their keys, as separate intervals in order', () => {
-    fc.assert(
+  it('L17: have the union, intersection and complement of their keys, as separate intervals in order', async () => {
+    await fc.assert(
       fc.property(sets, sets, keys, (a, b, key) => {
         const [inA, inB] = [contains(a, key), contains(b, key)];
         expect(contains(unionOf([a, b]), key)).toBe(inA || inB);
@@ -63,8 +63,8 @@ describe('sets of keys', () => {
     );
   });
 
-  it('L17: can hold exactly the strings with a prefix, even if it ends within a surrogate pair', () => {
-    fc.assert(
+  it('L17: can hold exactly the strings with a prefix, even if it ends within a surrogate pair', async () => {
+    await fc.assert(
       fc.property(texts, texts, (beginning, text) => {
         expect(contains(keysStarting(beginning), text)).toBe(text.startsWith(beginning));
         expect(contains(keysStarting(beginning), beginning + text)).toBe(true);
@@ -75,8 +75,8 @@ describe('sets of keys', () => {
     );
   });
 
-  it('L17: recognise single keys, and identify them in a map as the order of values does', () => {
-    fc.assert(
+  it('L17: recognise single keys, and identify them in a map as the order of values does', async () => {
+    await fc.assert(
       fc.property(keys, keys, (a, b) => {
         const [sole] = onlyKey(a);
         expect(sole && soleKeyOf(sole)).toEqual({ key: a });
@@ -92,8 +92,8 @@ describe('sets of keys', () => {
 describe('keysOfFilter', () => {
   const written = fc.tuple(documentFields, fc.constantFrom(...ids));
 
-  it('L17: finds covers that lose no match, and exact keys that only matches have', () => {
-    fc.assert(
+  it('L17: finds covers that lose no match, and exact keys that only matches have', async () => {
+    await fc.assert(
       fc.property(written, filters, fc.array(fc.integer({ min: 1, max: 5 })), ([fields, id], filter, costs) => {
         let asked = 0;
         const found = keysOfFilter(filter, () => costs[asked++] ?? Number.POSITIVE_INFINITY);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
 import { AttachmentToken } from '../../../../replica/values/value.ts';
@@ -67,8 +67,8 @@ describe('compileFilter', () => {
     expect(matches({ kind: 'or', filters: [] })).toEqual([]);
   });
 
-  it('L6, L7: agrees with the contract, for documents and filters of every type', () => {
-    fc.assert(
+  it('L6, L7: agrees with the contract, for documents and filters of every type', async () => {
+    await fc.assert(
       fc.property(documentFields, fc.constantFrom(...ids), filters, (fields, id, filter) => {
         const store = new Store();
         store.turn([{ kind: 'upsert', id, fields }]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { compilePrecedes, type OrderField, sortDocuments } from '../../../../replica/query/filters/order.ts';
@@ -44,8 +44,8 @@ describe('orders', () => {
     expect(idsOf(sortedBy(things(store), [by('_id', 'DESC')]))).toEqual(['\u{1f600}', '\uffee', 'b', 'B']);
   });
 
-  it('L8: are total, and the same in every way to compare documents', () => {
-    fc.assert(
+  it('L8: are total, and the same in every way to compare documents', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...ids), documentFields), orders, (documents, order) => {
         const all = things(storeOf(documents));
         const sorted = sortedBy(all, order);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { namedAttachments } from '../../../../replica/crdt/attachments.ts';
 import { applyOperations, documentValue } from '../../../../replica/crdt/document.ts';
@@ -13,8 +13,8 @@ const writes: fc.Arbitrary<Write> = fc.oneof(
 );
 const histories = fc.array(fc.array(writes, { minLength: 1, maxLength: 5 }), { maxLength: 6 });
 
-it('has exactly the documents that contain an attachment, after every change', () => {
-  fc.assert(
+it('has exactly the documents that contain an attachment, after every change', async () => {
+  await fc.assert(
     fc.property(histories, (history) => {
       const store = new Store();
       for (const written of history) {

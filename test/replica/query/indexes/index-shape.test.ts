@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isUndecodable } from '../../../../common/errors.ts';
 import { decodeIndexRecord, encodeIndexRecord, type IndexPage } from '../../../../replica/codec/index-codec.ts';
@@ -133,8 +133,8 @@ describe('a page of tuples', () => {
   const textOf = (page: unknown) => JSON.stringify(page, (_, part) => (part === undefined ? '?' : spelled(part)));
   const spelled = (part: unknown) => (typeof part === 'bigint' ? `${part}n` : part);
 
-  it('is read as it was written, and damaged bytes are read or refused as such', () => {
-    fc.assert(
+  it('is read as it was written, and damaged bytes are read or refused as such', async () => {
+    await fc.assert(
       fc.property(pages, fc.nat(), fc.nat(255), (page, at, byte) => {
         const bytes = Buffer.from(encodeIndexRecord(page));
         const changes = page.below?.buffers.map((buffer) =>
@@ -212,8 +212,8 @@ describe('Q2: an index of any kind', () => {
     }
   }
 
-  it('has the keys of what its reader sees: logged, journaled, pending, in a view or a transaction', () => {
-    fc.assert(
+  it('has the keys of what its reader sees: logged, journaled, pending, in a view or a transaction', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
         const site = new Site();
         const contents = { indexes: indexes.map((fields) => ({ collection: 'things', fields })) };

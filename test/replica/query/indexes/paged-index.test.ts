@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeIndexRecord, encodeIndexRecord, type IndexPage, isPage } from '../../../../replica/codec/index-codec.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
@@ -107,7 +107,7 @@ const keys = fc.option(values, { nil: undefined });
 const toggles = fc.array(fc.tuple(ids, keys, fc.boolean()), { maxLength: 120, size: 'max' });
 
 describe('an index in pages', () => {
-  it('X23: keeps no deleted key after a purge, whatever changes between its steps', () => {
+  it('X23: keeps no deleted key after a purge, whatever changes between its steps', async () => {
     const numbers = fc.array(fc.nat(299), { maxLength: 400, size: 'max' });
     const property = fc.property(fc.integer({ min: 4, max: 12 }), numbers, numbers, (width, deleted, later) => {
       const pages = new CountedPages();
@@ -135,11 +135,11 @@ describe('an index in pages', () => {
       const places = sorted.map((entry) => index.countWhile((key, id) => compareEntries({ key, id }, entry) < 0));
       expect(places).toEqual([...sorted.keys()]);
     });
-    fc.assert(property, { numRuns: scaled(100) });
+    await fc.assert(property, { numRuns: scaled(100) });
   });
 
-  it('L19: equals a sorted array after every change, whatever the size of its pages', () => {
-    fc.assert(
+  it('L19: equals a sorted array after every change, whatever the size of its pages', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 6 }),
         fc.boolean(),
@@ -171,9 +171,9 @@ describe('an index in pages', () => {
     );
   });
 
-  it('P94: has the changes that wait in its branches, while it grows deep and shrinks to nothing', () => {
+  it('P94: has the changes that wait in its branches, while it grows deep and shrinks to nothing', async () => {
     const runs = fc.array(fc.tuple(fc.nat(400), fc.nat(150), fc.constantFrom(1, 7), fc.boolean()), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 9 }), runs, (width, all) => {
         const pages = new CountedPages();
         const index = new PagedIndex(pages, width);
@@ -211,10 +211,10 @@ describe('an index in pages', () => {
     expect(pages.changed.size).toBeLessThan(200);
   });
 
-  it('Q80: has all changes whenever it is read, however far it has come with settling them', () => {
+  it('Q80: has all changes whenever it is read, however far it has come with settling them', async () => {
     const keyOf = (at: number) => [at, `${at % 7}`, [`${at % 7}`, at], undefined, `${at}`][at % 5];
     const run = fc.tuple(fc.nat(5_000), fc.nat(4_000), fc.nat(4), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(4, 160), fc.array(run, { maxLength: 5 }), (width, runs) => {
         const index = new PagedIndex(new CountedPages(), width);
         const present = new Map<number, IndexEntry>();

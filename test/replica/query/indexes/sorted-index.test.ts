@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { IndexOverlay } from '../../../../replica/query/indexes/index-overlay.ts';
 import { shapeOfPath } from '../../../../replica/query/indexes/index-shape.ts';
@@ -15,8 +15,8 @@ const histories = fc.array(fc.array(writes, { minLength: 1, maxLength: 5 }), { m
 const indexedPaths = fc.oneof(paths, fc.constant(['_id']));
 
 describe('a sorted index', () => {
-  it('L19: has every visible document, sorted by key and then by id, after every change', () => {
-    fc.assert(
+  it('L19: has every visible document, sorted by key and then by id, after every change', async () => {
+    await fc.assert(
       fc.property(indexedPaths, histories, values, fc.constantFrom(...ids), (path, history, key, id) => {
         const store = new Store([path]);
         for (const turn of history) {
@@ -29,9 +29,9 @@ describe('a sorted index', () => {
     );
   });
 
-  it('L20: with an overlay, equals the index of a reader who sees some documents differently, also in several layers', () => {
+  it('L20: with an overlay, equals the index of a reader who sees some documents differently, also in several layers', async () => {
     const seen = fc.dictionary(fc.constantFrom(...ids), fc.option(documentFields, { nil: undefined }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         indexedPaths,
         histories,

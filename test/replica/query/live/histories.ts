@@ -1,5 +1,5 @@
 /** Random histories for one live query over the documents of store.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import { filters, ids, orders } from '../queries.ts';
 import { documentFields, paths, values, type Write } from '../store.ts';

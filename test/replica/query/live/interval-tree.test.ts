@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compareEnds,
@@ -33,11 +33,11 @@ function found(tree: IntervalTree<number>, key: Key): number[] {
 }
 
 describe('IntervalTree', () => {
-  it('L18: finds the members whose intervals contain a key, after any additions and deletions', () => {
+  it('L18: finds the members whose intervals contain a key, after any additions and deletions', async () => {
     const steps = fc.array(fc.record({ interval: intervals, member: fc.nat(3), comes: fc.boolean() }), {
       maxLength: 60,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.array(values, { maxLength: 8 }), (history, keys) => {
         const tree = new IntervalTree<number>();
         const held: { readonly interval: Interval; readonly member: number }[] = [];

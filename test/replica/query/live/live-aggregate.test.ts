@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { queryLimits } from '../../../../common/limits/queries.ts';
@@ -33,8 +33,8 @@ const fresh = (store: Store, { filter, grouping }: LiveAggregateDefinition) =>
 const shownBy = (aggregate: LiveAggregate) => spelt(groupsIn(aggregate.result));
 
 describe('LiveAggregate', () => {
-  it('L62: equals a fresh evaluation after every turn, sums to the bit, and lists the groups that differ', () => {
-    fc.assert(
+  it('L62: equals a fresh evaluation after every turn, sums to the bit, and lists the groups that differ', async () => {
+    await fc.assert(
       fc.property(histories, groupings, ({ documents, filter, turns, indexed }, grouping) => {
         const store = storeOf(documents, indexed);
         const definition = define({ filter, grouping });
@@ -64,8 +64,8 @@ describe('LiveAggregate', () => {
     expect(shownBy(aggregate)).toEqual(fresh(store, definition));
   });
 
-  it('L36: knows its groups before changes that were applied', () => {
-    fc.assert(
+  it('L36: knows its groups before changes that were applied', async () => {
+    await fc.assert(
       fc.property(histories, groupings, fc.nat(8), ({ documents, filter, turns }, grouping, missed) => {
         const store = storeOf(documents);
         const definition = define({ filter, grouping });

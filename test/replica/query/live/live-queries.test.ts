@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
@@ -207,14 +207,14 @@ describe('LiveQueries', () => {
     });
   });
 
-  it('L12: loses no change, whatever the filters say about ids', () => {
+  it('L12: loses no change, whatever the filters say about ids', async () => {
     const upserts = fc.record({
       kind: fc.constant('upsert'),
       id: fc.constantFrom(...ids),
       fields: documentFields,
     });
     const turns = fc.array(fc.array(upserts, { minLength: 1, maxLength: 4 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(filters, { minLength: 1, maxLength: 4 }), turns, (asked, history) => {
         const store = new Store();
         const live = new LiveQueries(store);

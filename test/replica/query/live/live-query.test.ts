@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import type { LiveQuery, LiveQueryDefinition, ResultChange } from '../../../../replica/query/live/result-change.ts';
@@ -34,8 +34,8 @@ function spelt(change: ResultChange | undefined) {
 const nothing = { inserted: [], updated: [], removed: [], moved: [] };
 
 describe('LiveQuery', () => {
-  it('L1, L2, L4: equals a fresh query after every turn, and its changes are minimal', () => {
-    fc.assert(
+  it('L1, L2, L4: equals a fresh query after every turn, and its changes are minimal', async () => {
+    await fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
         const query = open(store, { filter, order, first }, slack);
@@ -103,8 +103,8 @@ describe('LiveQuery', () => {
     expect(counted.result.total).toBe(450);
   });
 
-  it('L59: counts all matches, whether it has them or an index', () => {
-    fc.assert(
+  it('L59: counts all matches, whether it has them or an index', async () => {
+    await fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
         const query = open(store, { filter, order, first, isCounted: true }, slack);
@@ -121,8 +121,8 @@ describe('LiveQuery', () => {
     );
   });
 
-  it('L5: gives the reason for each removal: removed, evicted here, or no longer in the result', () => {
-    fc.assert(
+  it('L5: gives the reason for each removal: removed, evicted here, or no longer in the result', async () => {
+    await fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
         const query = open(store, { filter, order, first }, slack);

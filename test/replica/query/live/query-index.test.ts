@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
@@ -59,9 +59,9 @@ describe('QueryIndex', () => {
     expect(index.concerned(changes).size).toBe(0);
   });
 
-  it('L12: passes a change to all queries whose filters hold before or after it, until they are deleted', () => {
+  it('L12: passes a change to all queries whose filters hold before or after it, until they are deleted', async () => {
     const asked = fc.array(fc.record({ filter: filters, isDeleted: fc.boolean() }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(asked, fc.array(upserts, { maxLength: 6 }), upserts, (queries, earlier, write) => {
         const store = new Store();
         store.turn(earlier);
@@ -105,12 +105,12 @@ describe('QueryIndex', () => {
     expect(concerned('done', ['doing', 9])).toEqual(['7 done', '7 label doing', 'watcher 9']);
   });
 
-  it('Q51: passes a change to a query for which equalities and a member hold together', () => {
+  it('Q51: passes a change to a query for which equalities and a member hold together', async () => {
     const value = fc.constantFrom<Value>(0, -0, 2 ** 60, 2n ** 60n, '0', 'ab', 'a', null, [0], ['a', 2 ** 60], [[0]]);
     const path = fc.constantFrom(['a'], ['b'], ['c']);
     const condition = fc.record({ kind: fc.constantFrom('eq', 'contains', 'gte'), path, value });
     const conjunctions = fc.array(fc.array(condition, { maxLength: 3 }), { minLength: 30, maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(conjunctions, fc.record({ a: value, b: value, c: value }), (all, fields) => {
         const index = new QueryIndex<Filter>();
         const queries = all.map((filters): Filter => ({ kind: 'and', filters }));

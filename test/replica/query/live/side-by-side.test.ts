@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DocumentList } from '../../../../replica/query/live/document-list.ts';
 import { walkSideBySide } from '../../../../replica/query/live/side-by-side.ts';
@@ -43,10 +43,10 @@ describe('successive results', () => {
     }
   });
 
-  it('L15: are compared correctly to the end, even if neither was made from the other', () => {
+  it('L15: are compared correctly to the end, even if neither was made from the other', async () => {
     const all = things(storeOf(Object.fromEntries(Array.from({ length: 300 }, (_, n) => [`d${n}`, {}]))));
     const some = fc.uniqueArray(fc.nat(299), { maxLength: 200 }).map((picked) => picked.sort((a, b) => a - b));
-    fc.assert(
+    await fc.assert(
       fc.property(some, some, (oldOnes, newOnes) => {
         const pick = (picked: readonly number[]) => picked.flatMap((index) => all[index] ?? []);
         const [before, after] = [pick(oldOnes), pick(newOnes)];

@@ -1,5 +1,5 @@
 /** Live queries that begin with the result of a similar one. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PayloadTooLargeError } from '../../../../common/errors.ts';
 import { liveLimits } from '../../../../common/limits/live-queries.ts';
@@ -35,8 +35,8 @@ const changingLists = fc.record({
 });
 
 describe('L71: a query that differs from an open one only in its lists', () => {
-  it('has the result of a fresh query, and both go on apart from each other', () => {
-    fc.assert(
+  it('has the result of a fresh query, and both go on apart from each other', async () => {
+    await fc.assert(
       fc.property(histories, changingLists, groupings, (history, { outline, versions }, grouping) => {
         const { order, first, filter: rest = { kind: 'or', filters: [] } } = history;
         const store = storeOf(history.documents, history.indexed);

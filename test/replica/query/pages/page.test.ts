@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../../common/errors.ts';
 import { documentLimits } from '../../../../common/limits/documents.ts';
@@ -86,10 +86,10 @@ describe('readPage', () => {
     expect(blamed(() => page(letters(), { last: -1 }))).toBe('last');
   });
 
-  it('L9: returns the page that Relay specifies, for every filter, order and pair of cursors', () => {
+  it('L9: returns the page that Relay specifies, for every filter, order and pair of cursors', async () => {
     const count = fc.option(fc.integer({ min: 0, max: 8 }), { nil: undefined });
     const place = fc.option(fc.nat(20), { nil: undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), documentFields),
         fc.option(filters, { nil: undefined }),
@@ -139,8 +139,8 @@ describe('cursors', () => {
     expect(idsOf(page(store, { order: byA, before: after }).documents)).toEqual(['a', 'e', 'd']);
   });
 
-  it('L10: keep their place when their document changes, for values of every type', () => {
-    fc.assert(
+  it('L10: keep their place when their document changes, for values of every type', async () => {
+    await fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), documentFields, { minKeys: 1 }),
         orders,

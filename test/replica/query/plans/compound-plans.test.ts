@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isRemnant } from '../../../../replica/crdt/unsettled.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
@@ -193,9 +193,9 @@ function expectPage(
 }
 
 describe('the results of queries with compound indexes, and indexes of members and keys', () => {
-  it('L21, Q20, Q25: equal those of a full scan, in pages, counts and groups, also among remnants and rivals', () => {
+  it('L21, Q20, Q25: equal those of a full scan, in pages, counts and groups, also among remnants and rivals', async () => {
     let remnants = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(worlds, (world) => {
         const store = storeOfWorld(world);
         remnants += things(store).filter(({ state }) => isRemnant(state)).length;
@@ -217,9 +217,9 @@ describe('the results of queries with compound indexes, and indexes of members a
     expect(remnants).toBeGreaterThan(0);
   });
 
-  it('Q24: have the right documents at each offset and cursor of merged ranges, in all four directions', () => {
+  it('Q24: have the right documents at each offset and cursor of merged ranges, in all four directions', async () => {
     const fields = ['a', 'b'].map((name): IndexField => ({ kind: 'value', path: [name] }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat(4), fc.nat(200)), { minLength: 100, maxLength: 400, size: 'max' }),
         fc.constantFrom(1, 20, 100),

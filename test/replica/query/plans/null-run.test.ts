@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
@@ -32,7 +32,7 @@ const conditions = fc
     ),
   );
 
-it('Q28: each page from an index is that of a sort in which missing values are null, or 0', () => {
+it('Q28: each page from an index is that of a sort in which missing values are null, or 0', async () => {
   const cases = fc.record({
     rows: fc.array(row, { minLength: 40, maxLength: 90 }),
     keys: fc.constantFrom('a', 'ab', 'abc'),
@@ -43,7 +43,7 @@ it('Q28: each page from an index is that of a sort in which missing values are n
     filters: fc.array(conditions, { maxLength: 2 }),
     size: fc.integer({ min: 1, max: 12 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ({ rows, keys, leading, direction, ofIds, counters, filters, size }) => {
       const store = indexed(rows, keys);
       const order = [...by(keys.slice(leading), direction), ...by(['_id'], ofIds)].map((field) => ({

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { queryLimits } from '../../../../common/limits/queries.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
@@ -108,8 +108,8 @@ function expectSameAsScan(
 }
 
 describe('the results of queries with indexes', () => {
-  it('L21: equal those of a full scan, for all types, filters, orders and pages', () => {
-    fc.assert(
+  it('L21: equal those of a full scan, for all types, filters, orders and pages', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.array(writes, { minLength: 1, maxLength: 8 }), { maxLength: 5 }),
         option(filters),
@@ -127,9 +127,9 @@ describe('the results of queries with indexes', () => {
     );
   });
 
-  it('L21: equal those of a full scan if a cursor has only prefixes of large values, even of changed values', () => {
+  it('L21: equal those of a full scan if a cursor has only prefixes of large values, even of changed values', async () => {
     const fields = fc.record({ a: fc.oneof(largeValues, values), c: fc.record({ x: fc.oneof(largeValues, values) }) });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), fields),
         option(filters),
@@ -147,9 +147,9 @@ describe('the results of queries with indexes', () => {
     );
   });
 
-  it('L21: equal those of a full scan if there are more documents than fit into a node of an index', () => {
+  it('L21: equal those of a full scan if there are more documents than fit into a node of an index', async () => {
     const most = 300;
-    fc.assert(
+    await fc.assert(
       fc.property(
         // Repeats a few different documents, so that fast-check shrinks a failure quickly.
         fc.array(documentFields, { minLength: 1, maxLength: 12 }),
@@ -174,7 +174,7 @@ describe('the results of queries with indexes', () => {
     );
   });
 
-  it('L21: equal those of a full scan if the matches stand together, anywhere in the order', () => {
+  it('L21: equal those of a full scan if the matches stand together, anywhere in the order', async () => {
     const count = 60;
     const documents = Array.from({ length: count }, (_, n) => [`d${100 + n}`, { a: n, b: n % 7, c: { x: n >> 2 } }]);
     const store = storeOf(Object.fromEntries(documents), indexed);
@@ -188,7 +188,7 @@ describe('the results of queries with indexes', () => {
         ],
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(ranges, likelyOrders, cutsOf(count), (filter, order, cut) =>
         expectSameAsScan(store, filter, order, cut, () => []),
       ),
@@ -196,8 +196,8 @@ describe('the results of queries with indexes', () => {
     );
   });
 
-  it('L21: are complete if they are read page by page, in either direction', () => {
-    fc.assert(
+  it('L21: are complete if they are read page by page, in either direction', async () => {
+    await fc.assert(
       fc.property(
         fc.array(writes, { minLength: 5, maxLength: 40 }),
         option(filters),
@@ -211,7 +211,7 @@ describe('the results of queries with indexes', () => {
           const request = { collection: 'things', filter, order };
 
           const forward: string[] = [];
-          for (let after: string | undefined, more = true; more; ) {
+          for (let after: string | undefined, more = true; more;) {
             const page = pageOf(store, { ...request, first: size, after });
             forward.push(...idsOf(page.documents));
             after = cursorAt(page.documents.at(-1));
@@ -220,7 +220,7 @@ describe('the results of queries with indexes', () => {
           expect(forward).toEqual(wanted);
 
           const backward: string[] = [];
-          for (let before: string | undefined, more = true; more; ) {
+          for (let before: string | undefined, more = true; more;) {
             const page = pageOf(store, { ...request, last: size, before });
             backward.unshift(...idsOf(page.documents));
             before = cursorAt(page.documents[0]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Branch, CountedList, itemsBetween, type ListNode } from '../../../../replica/query/structures/counted-list.ts';
 import { scaled } from '../../../seed.ts';
@@ -20,8 +20,7 @@ function checked(node: ListNode<number, string>, isRoot = true): number {
 const keyOf = (item: number): string => `k${item}`;
 
 type Step =
-  | { readonly kind: 'insert' | 'delete'; readonly place: number; readonly times: number }
-  | { readonly kind: 'freeze' };
+  { readonly kind: 'insert' | 'delete'; readonly place: number; readonly times: number } | { readonly kind: 'freeze' };
 
 const steps: fc.Arbitrary<readonly Step[]> = fc.array(
   fc.oneof(
@@ -33,8 +32,8 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
 );
 
 describe('CountedList', () => {
-  it('L16: behaves like an array, and its frozen copies never change', () => {
-    fc.assert(
+  it('L16: behaves like an array, and its frozen copies never change', async () => {
+    await fc.assert(
       fc.property(fc.nat(400), fc.boolean(), steps, (size, keyed, history) => {
         const model = Array.from({ length: size }, (_, index) => index * 2);
         const list = new CountedList<number, string>(model, keyed ? model.map(keyOf) : undefined);
@@ -77,8 +76,8 @@ describe('CountedList', () => {
     );
   });
 
-  it('L16: finds the first item for which a test fails', () => {
-    fc.assert(
+  it('L16: finds the first item for which a test fails', async () => {
+    await fc.assert(
       fc.property(fc.nat(6_000), fc.nat(6_100), (size, bound) => {
         const list = new CountedList(Array.from({ length: size }, (_, index) => index));
         expect(list.countWhile((item) => item < bound)).toBe(Math.min(size, bound));

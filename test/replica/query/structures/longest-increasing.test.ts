@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { longestIncreasing } from '../../../../replica/query/structures/longest-increasing.ts';
 import { scaled } from '../../../seed.ts';
@@ -31,8 +31,8 @@ const members = fc.uniqueArray(fc.record({ value: fc.nat(60), preferred: fc.bool
 });
 
 describe('longestIncreasing', () => {
-  it('L4: keeps a longest increasing subsequence, and of these one with the most preferred members', () => {
-    fc.assert(
+  it('L4: keeps a longest increasing subsequence, and of these one with the most preferred members', async () => {
+    await fc.assert(
       fc.property(members, (all) => {
         const kept = longestIncreasing(
           Int32Array.from(all.map(({ value }) => value)),

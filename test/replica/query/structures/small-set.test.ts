@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SmallSet } from '../../../../replica/query/structures/small-set.ts';
 
 describe('a small set', () => {
-  it('behaves like a Set', () => {
+  it('behaves like a Set', async () => {
     const step = fc.record({ adds: fc.boolean(), member: fc.integer({ min: 1, max: 4 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const small = new SmallSet<number>();
         const model = new Set<number>();

@@ -1,5 +1,5 @@
 /** Searches by the text index: they find what a scan finds, and read little. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { shapeOfOption } from '../../../../replica/query/indexes/index-shape.ts';
@@ -13,9 +13,9 @@ import { checkAnswers } from '../questions.ts';
 import { idsOf, Store, storeOf, things } from '../store.ts';
 import { firstCards, indexes, questions, textIndex, writes } from './texts.ts';
 
-it('L21, Q61, Q62: a search finds and sorts as the guide says, with any indexes', () => {
+it('L21, Q61, Q62: a search finds and sorts as the guide says, with any indexes', async () => {
   const asked = fc.array(questions, { minLength: 4, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(indexes, firstCards, fc.array(writes), asked, (indexes, cards, writes, questions) => {
       const store = new Store(indexes);
       store.turn([...cards, ...writes]);

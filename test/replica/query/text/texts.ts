@@ -2,7 +2,7 @@
  * Random cards with a tenant `a`, a rank `b`, a title `c` and tags `d`, and searches among them. The words begin alike
  * before, at and after the head of a key.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import type { IndexDefinition } from '../../../../replica/query/indexes/index-shape.ts';

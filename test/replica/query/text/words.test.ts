@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { queryLimits } from '../../../../common/limits/queries.ts';
 import { searchWordsOf } from '../../../../replica/query/text/words.ts';
@@ -35,15 +35,15 @@ it('Q60: a long word counts as several', () => {
     expect(wordsOf(letter.repeat(300)).map((word) => [...word].length)).toEqual([64, 64, 64, 64, 44]);
 });
 
-it('Q60: a text of ASCII alone has the same words as within any other text', () => {
+it('Q60: a text of ASCII alone has the same words as within any other text', async () => {
   const texts = fc.string({ unit: fc.oneof(fc.string({ unit: 'binary-ascii' }), fc.constant('Ab1'.repeat(40))) });
-  fc.assert(fc.property(texts, (text) => void expect(wordsOf(`${text} é`)).toEqual([...wordsOf(text), 'e'])));
+  await fc.assert(fc.property(texts, (text) => void expect(wordsOf(`${text} é`)).toEqual([...wordsOf(text), 'e'])));
 });
 
-it('Q60: the segmenter leaves the runs whole that skip it', () => {
+it('Q60: the segmenter leaves the runs whole that skip it', async () => {
   const segmenter = new Intl.Segmenter('en', { granularity: 'word' });
   const letters = [...'abcdefghijklmnopqrstuvwxyz0123456789αβγδεζηθικλμνξοπρστυφχψωабвгдежзиклмнопрстуфхцчшщъыьэюя'];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...letters), minLength: 1, maxLength: 30 }), (run) => {
       expect(wordsOf(run)).toEqual(Array.from(segmenter.segment(run), ({ segment }) => segment));
     }),
@@ -57,8 +57,8 @@ it('Q60: the segmenter gets short runs, however long the text is', () => {
   expect(Math.max(...segment.mock.calls.map(([run]) => run.length))).toBe(256);
 });
 
-it('Q60: the words of any text are short, well formed and without spaces', () => {
-  fc.assert(
+it('Q60: the words of any text are short, well formed and without spaces', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: characters, maxLength: 40 }), (text) => {
       for (const word of wordsOf(text)) {
         expect(word).toMatch(/^\S+$/);
@@ -68,9 +68,9 @@ it('Q60: the words of any text are short, well formed and without spaces', () =>
   );
 });
 
-it('a text folds as its parts do, and as its upper and lower case do', () => {
+it('a text folds as its parts do, and as its upper and lower case do', async () => {
   const texts = fc.string({ unit: fc.oneof(fc.constantFrom(...'aAßẞσςΣİıǅ '), characters) });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, texts, (one, other) => {
       expect(foldCase(one + other)).toBe(foldCase(one) + foldCase(other));
       expect([one.toUpperCase(), one.toLowerCase()].map(foldCase)).toEqual([foldCase(one), foldCase(one)]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LongStrings } from '../../../../replica/redis/connection/long-strings.ts';
 
@@ -17,8 +17,8 @@ const reply = fc.oneof(
   string.map((text) => `>3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$${text.length}\r\n${text}\r\n`),
 );
 
-it('takes out the long strings of replies that arrive in any pieces, and forwards the rest', () => {
-  fc.assert(
+it('takes out the long strings of replies that arrive in any pieces, and forwards the rest', async () => {
+  await fc.assert(
     fc.property(fc.array(reply, { maxLength: 6 }), fc.array(fc.nat(70_000), { maxLength: 20 }), (replies, pieces) => {
       const strings = new LongStrings(longestBytes);
       const taken: string[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { isUndecodable } from '../../../../common/errors.ts';
 import { applyOperations } from '../../../../replica/crdt/document.ts';
@@ -264,9 +264,9 @@ const emptied: Parameters<typeof play> = [
 ];
 
 describe('P91: the indexes of a prefix', () => {
-  it('have what the documents have, or are not there, whatever happens to disk and process', () => {
+  it('have what the documents have, or are not there, whatever happens to disk and process', async () => {
     const steps = fc.array(step, { maxLength: 60, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(0, 20_000, 1_000_000), steps, (bytes, all) => play(bytes, all)),
       {
         numRuns: scaled(300),
@@ -275,9 +275,9 @@ describe('P91: the indexes of a prefix', () => {
     );
   });
 
-  it('Q80: are the same if their changes are pending meanwhile', () => {
+  it('Q80: are the same if their changes are pending meanwhile', async () => {
     const steps = fc.array(step, { maxLength: 100, size: 'max' });
-    fc.assert(fc.property(fc.constantFrom(4_000, 1_000_000), steps, fc.constantFrom(7, 100), play), {
+    await fc.assert(fc.property(fc.constantFrom(4_000, 1_000_000), steps, fc.constantFrom(7, 100), play), {
       numRuns: scaled(300),
     });
   });

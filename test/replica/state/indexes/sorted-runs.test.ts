@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { invariant } from '../../../../common/invariant.ts';
 import type { EntryChange } from '../../../../replica/codec/index-codec.ts';
@@ -50,9 +50,9 @@ function sort(entries: readonly IndexEntry[], runBytes: number) {
 }
 
 describe('Q85: sorted runs', () => {
-  it('give what is left of the changes in the order of entries, and free their blocks', () => {
+  it('give what is left of the changes in the order of entries, and free their blocks', async () => {
     const entries = fc.tuple(fc.array(entry, { minLength: 1, maxLength: 80, size: 'max' }), fc.array(fc.nat()));
-    fc.assert(
+    await fc.assert(
       fc.property(entries, fc.constantFrom(0, 300, 100_000), ([some, again], runBytes) => {
         const { merged, due } = sort([...some, ...again.flatMap((at) => some[at % some.length] ?? [])], runBytes);
         expect(merged.map((change, at) => [change.isAdded, compareEntries(change, due[at] ?? change)])).toEqual(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../../common/errors.ts';
 import { logLimits } from '../../../../common/limits/log.ts';
@@ -67,7 +67,7 @@ class Cars {
   }
 
   after(position: number, id: string | undefined) {
-    for (let isWhole = false; !isWhole; ) isWhole = this.buildSome();
+    for (let isWhole = false; !isWhole;) isWhole = this.buildSome();
     return this.prefix.documents.indexes.touches.after('cars', { position, id }, Number.POSITIVE_INFINITY);
   }
 
@@ -114,7 +114,7 @@ describe('the touch order', () => {
   it.each([
     ['L50: is by position, then by id, from any place on', 1, 300],
     ['L60: is the same if documents are written while it is built', 2_200, 20],
-  ])('%s', (_, count, cases) => {
+  ])('%s', async (_, count, cases) => {
     const property = fc.property(steps, fc.nat(20), (all, position) => {
       const cars = filled(count);
       for (const [kind, transactions] of all) {
@@ -133,7 +133,7 @@ describe('the touch order', () => {
       const [first] = expected;
       if (first) expect(cars.after(first.position, first.id)).toEqual(expected.slice(1));
     });
-    fc.assert(property, { numRuns: scaled(cases) });
+    await fc.assert(property, { numRuns: scaled(cases) });
   });
 
   it('L54: is at rest: after a start, it is read without a look at any document', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../../common/errors.ts';
 import { transactionLimits } from '../../../../common/limits/transactions.ts';
@@ -69,11 +69,11 @@ describe('idempotency keys', () => {
     expect(keys.size).toBeLessThan(400);
   });
 
-  it('P88: are the same for a replica that loaded them, whatever happens later', () => {
+  it('P88: are the same for a replica that loaded them, whatever happens later', async () => {
     const steps = fc.array(fc.record({ count: fc.nat({ max: 400 }), pause: fc.constantFrom(0, 1, day / 3, 2 * day) }), {
       maxLength: 12,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, steps, (before, after) => {
         const one = new IdempotencyKeys();
         let [number, now] = [0, 0];
@@ -92,14 +92,14 @@ describe('idempotency keys', () => {
     );
   });
 
-  it('W30: reach back to a stamp only if they have every key since, and always for 23 hours', () => {
+  it('W30: reach back to a stamp only if they have every key since, and always for 23 hours', async () => {
     const hour = day / 24;
     const step = fc.record({
       count: fc.nat({ max: 400 }),
       pause: fc.constantFrom(0, 1, hour, 11 * hour, day, 7 * day),
       behind: fc.constantFrom(0, hour),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         let [keys, number, now] = [new IdempotencyKeys(), 0, day];
         const attempts: { stamp: number; number: number; at: number }[] = [];
@@ -141,11 +141,11 @@ describe('idempotency keys', () => {
     expect([other.size, other.find(keyOf(1_000))]).toEqual([1_001, keyed(1_000)]);
   });
 
-  it('are refused if they do not decode', () => {
+  it('are refused if they do not decode', async () => {
     const [block] = keysWith(3).blocksFrom(0);
     const bytes = block?.bytes ?? new Uint8Array();
     expect(() => decodeKeyBlock(Uint8Array.of(2, ...bytes.subarray(1)))).toThrow(UnknownFormatError);
     expect(() => decodeKeyBlock(bytes.subarray(0, -1))).toThrow(MalformedBytesError);
-    fc.assert(fc.property(damages, (damage) => void outcomeOf(() => decodeKeyBlock(damaged(bytes, damage)))));
+    await fc.assert(fc.property(damages, (damage) => void outcomeOf(() => decodeKeyBlock(damaged(bytes, damage)))));
   });
 });

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { snapshotLimits } from '../../../../common/limits/snapshots.ts';
 import { encodeDocument } from '../../../../replica/codec/document-codec.ts';
@@ -63,7 +63,7 @@ describe('P85: the documents of a prefix', () => {
     putEach(1);
 
     const pages: (readonly string[])[] = [];
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page = documents.touchedIdsAfter('cars', after);
       pages.push(page.ids);
       after = page.last;
@@ -77,7 +77,7 @@ describe('P85: the documents of a prefix', () => {
   it('are what was put last, wherever they are, with memory for none, for some and for all', async () => {
     const bytes = fc.constantFrom(0, 700, 1_500, 1_000_000);
     await fc.assert(
-      fc.asyncProperty(bytes, fc.array(step, { maxLength: 60, size: 'max' }), async (recentBytes, steps) => {
+      fc.property(bytes, fc.array(step, { maxLength: 60, size: 'max' }), async (recentBytes, steps) => {
         const documents = new PrefixDocuments(memoryTables.begin(), { recentDocumentBytes: recentBytes });
         const expected = new Map<string, number>();
         let given: readonly DocumentRecord[] | undefined;
@@ -212,7 +212,7 @@ describe('Q95: documents that have failed a filter', () => {
     const test = fc.record({ kind: fc.constant('test'), key: fc.constantFrom('value', 'other'), value: fc.nat(2) });
     const steps = fc.array(fc.oneof(step, step, test), { maxLength: 40, size: 'max' });
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(2_000, 4_000, 1_000_000), steps, async (recentBytes, steps) => {
+      fc.property(fc.constantFrom(2_000, 4_000, 1_000_000), steps, async (recentBytes, steps) => {
         const documents = await atRest(recentBytes);
         const expected = new Map<string, number | null>(ids.map((id) => [id, 0]));
         const all = () => [...expected].flatMap(([id, value]) => (value === null ? [] : { id, ...shown(value) }));

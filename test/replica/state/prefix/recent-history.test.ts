@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applyOperations } from '../../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
@@ -46,8 +46,8 @@ describe('RecentHistory', () => {
     expect([...history.known('a').keys()]).toEqual(['y']);
   });
 
-  it('L36: has the documents that were touched since any position, with their state at that position', () => {
-    fc.assert(
+  it('L36: has the documents that were touched since any position, with their state at that position', async () => {
+    await fc.assert(
       fc.property(touches, fc.integer({ min: 1, max: 80 }), (all, records) => {
         const { history, snapshots } = historyOf(all, { ...roomy, records });
         for (const [position, then] of snapshots.entries()) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { decodeDocument, encodeDocument } from '../../../../replica/codec/document-codec.ts';
 import { PartialDecoder } from '../../../../replica/codec/partial-decoder.ts';
@@ -148,9 +148,9 @@ function expectSameVerdicts(bytes: Uint8Array, filters: readonly Filter[], field
 }
 
 describe('Q93: a test on stored bytes', () => {
-  it('equals the test on the decoded document, for any value, form, merge and implied value', () => {
+  it('equals the test on the decoded document, for any value, form, merge and implied value', async () => {
     const verdicts: boolean[] = [];
-    fc.assert(
+    await fc.assert(
       fc.property(cases, impliedFields, ([bytes, filters], fields) => {
         verdicts.push(...expectSameVerdicts(bytes, filters, fields));
       }),
@@ -162,10 +162,10 @@ describe('Q93: a test on stored bytes', () => {
 
   it.each(Object.keys(golden.formats).filter((name) => /^document \d/.test(name)))(
     'equals it in the released %s',
-    (name) => {
+    async (name) => {
       const bytes = Buffer.from(golden.formats[name] ?? expect.unreachable(), 'hex');
       let verdicts = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(someFiltersFor(bytes), (filters) => {
           verdicts += expectSameVerdicts(bytes, filters).length;
         }),
@@ -175,8 +175,8 @@ describe('Q93: a test on stored bytes', () => {
     },
   );
 
-  it('equals it on damaged bytes that still decode, and otherwise throws only errors of ours', () => {
-    fc.assert(
+  it('equals it on damaged bytes that still decode, and otherwise throws only errors of ours', async () => {
+    await fc.assert(
       fc.property(cases, damages, ([whole, filters], changes) => {
         const bytes = damaged(whole, changes);
         const outcome = outcomeOf(() => filters.map((filter) => verdictOf(bytes, filter)));
@@ -209,11 +209,11 @@ describe('Q70: a partial document with implied values', () => {
     });
   }
 
-  it('shows what the whole one shows', () => {
+  it('shows what the whole one shows', async () => {
     let partial = 0;
     const strayKey = encodeDocument(written(undefined, 1, [create, assign(['a', 'a'], 1)]));
     const set: ImpliedField = { key: 'a', aliases: [], value: { ':a': true }, members: [], isSet: true };
-    fc.assert(
+    await fc.assert(
       fc.property(records, impliedFields, (bytes, fields) => {
         const [part, whole] = valuesOf(bytes, fields);
         if (part === undefined) return;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Pending } from '../../../../replica/sync/outbox/pending.ts';
 import type { Waiting } from '../../../../replica/sync/outbox/waiting.ts';
@@ -22,8 +22,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('pending transactions', () => {
-  it('behave like a Map by number, oldest first', () => {
-    fc.assert(
+  it('behave like a Map by number, oldest first', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const pending = new Pending();
         const model = new Map<number, Waiting>();

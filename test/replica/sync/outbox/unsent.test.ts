@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailableError } from '../../../../common/errors.ts';
 import type { StagedTransaction } from '../../../../replica/history/staged.ts';
@@ -206,8 +206,8 @@ describe('all unsent transactions', () => {
   /** `back`: the oldest transaction comes back, because the log keeps the order of each origin. */
   const step = fc.constantFrom('push', 'push', 'back', 'journal', 'send', 'lose', 'refuse');
 
-  it('are in the order of their creation, are answered once, and remain until they come back or are refused', () => {
-    fc.assert(
+  it('are in the order of their creation, are answered once, and remain until they come back or are refused', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const { unsent, shown, answers, add, names } = setUp();
         let next = 1;

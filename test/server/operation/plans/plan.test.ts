@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   buildSchema,
   type ExecutionResult,
@@ -54,7 +54,7 @@ describe('a plan', () => {
     const waiting: Promise<unknown>[] = [];
     let succeeded = 0;
     let operations = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(9_999), { size: 'max', maxLength: 400 }), fc.nat(), (numbers, seed) => {
         const query = anyOperation(chooseBy(numbers));
         const choose = chooseFrom(seed);
