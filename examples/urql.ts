@@ -44,6 +44,6 @@ export function createUrqlClient(url: string, socket: Socket): Client {
 }
 
 /** From now on `useQuery({ query: list, requestPolicy: 'cache-only' })` shows it. */
-export function keepList(client: Client) {
+export function keepList(client: Client): { unsubscribe(): void } {
   return client.subscription<CountryEvent>(watchQuery, {}).subscribe(() => undefined);
 }

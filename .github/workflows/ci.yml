@@ -18,7 +18,6 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [26.10.0]
         suite:
           - checks
           - quick
@@ -29,7 +28,7 @@ jobs:
           - programs --shard=3/3
     uses: ./.github/workflows/suite.yml
     with:
-      node: ${{ matrix.node }}
+      node: 26.10.0
       suite: ${{ matrix.suite }}
 
   # The README's two commands. The other suites need programs that `npm run setup` installs only on Debian.
@@ -38,7 +37,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-15, windows-2025]
-        node: [26.10.0]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -47,6 +45,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26.10.0
       - run: npm ci
       - run: npm test

@@ -37,8 +37,6 @@ jobs:
           micromamba-version: 2.9.0-0
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - name: Use one npm on each version of Node
-        run: npm install --global npm@11.19.1
       - run: .ci/run ${{ inputs.suite }}
         env:
           TEST_NEWEST: ${{ inputs.newest && '1' || '' }}

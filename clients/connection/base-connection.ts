@@ -58,7 +58,7 @@ export interface ConnectionOptions {
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
   /** The server's `JWT_SUBJECT_CLAIM`, such as `user.id`. With it, the client tells its users apart offline too. */
   readonly subjectClaim?: string | undefined;
-  /** For Node 20, which has no WebSocket: that of the package ws. Without it, live queries use HTTP. */
+  /** Replaces the platform's WebSocket. Without either, live queries use HTTP. */
   readonly webSocketImpl?: unknown;
   /** Sends all HTTP requests. By default, the platform's `fetch`. */
   readonly fetch?: Fetch | undefined;

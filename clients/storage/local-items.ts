@@ -6,6 +6,8 @@ export const isPage = (): boolean => globalThis.addEventListener !== undefined;
 /** From version 25 on, Node has a getter that prints a warning. A polyfill is a plain value. */
 const mayLook = (): boolean => isPage() || !Object.getOwnPropertyDescriptor(globalThis, 'localStorage')?.get;
 
+export const hasLocalStorage = (): boolean => mayLook() && 'localStorage' in globalThis;
+
 export function localItems<Item>(prefix: string): (readonly [name: string, item: Item])[] {
   const names = orNone(() => Object.keys(localStorage).filter((name) => name.startsWith(prefix)));
   return names.flatMap((name) => orNone(() => [[name, Object(JSON.parse(localStorage.getItem(name) ?? ''))] as const]));

@@ -15,12 +15,18 @@ const ofBrowsers = [
   'EventSource',
 ];
 
+/** Node's getter of `localStorage` prints a warning, so it is compared without a call. */
+function globalOf(name: string): unknown {
+  const getter = name === 'localStorage' ? Object.getOwnPropertyDescriptor(globalThis, name)?.get : undefined;
+  return getter ?? Reflect.get(globalThis, name);
+}
+
 /** @returns a function that names what has changed since */
 export function watchProcess(): () => readonly string[] {
   const names = [...Object.getOwnPropertyNames(globalThis).filter((name) => !name.startsWith('_')), ...ofBrowsers];
   // Fake timers replace globals, too.
   const read = (): Readonly<Record<string, unknown>> => ({
-    ...Object.fromEntries(names.map((name) => [name, Reflect.get(globalThis, name)])),
+    ...Object.fromEntries(names.map((name) => [name, globalOf(name)])),
     'Date.now': Date.now,
     'performance.now': performance.now,
     'Math.random': Math.random,

@@ -1,7 +1,6 @@
 /**
  * Parses HTTP byte ranges. Source: RFC 9110, section 14.
- * Why not a library: range-parser 1 refuses a suffix longer than the whole, which means the whole (section 14.1.2), and
- * range-parser 2 needs Node 22.
+ * Why not a library: range-parser takes a suffix of an empty file as satisfiable, and this route answers it with 416.
  */
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { ByteRange } from '../blobs/blobs.ts';

@@ -3,6 +3,7 @@
  * themselves. A download saturates a slow network, and each round trip would wait behind it (V192).
  */
 import { ignore } from '../../../common/ignore.ts';
+import { hasLocalStorage } from '../../storage/local-items.ts';
 import { hasVisited, markVisit } from '../../storage/visit-mark.ts';
 
 /** The longest waits of the downloads, from the module's load on: for a first query, and for the queries' answers. */
@@ -17,7 +18,7 @@ export class FirstVisit {
 
   /** @returns undefined once a session has opened in this browser, and without `localStorage` */
   static begin(): FirstVisit | undefined {
-    return 'localStorage' in globalThis && !hasVisited() ? new FirstVisit() : undefined;
+    return hasLocalStorage() && !hasVisited() ? new FirstVisit() : undefined;
   }
 
   private constructor() {

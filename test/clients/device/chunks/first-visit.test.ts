@@ -2,6 +2,7 @@
 import { parse } from 'graphql';
 import { expect, it } from 'vitest';
 import type { Client, ClientOptions, Result } from '../../../../clients/client/api/types.ts';
+import { FirstVisit } from '../../../../clients/client/link/first-visit.ts';
 import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { collection, defineCollections, json, signedIn, string } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
@@ -156,6 +157,11 @@ it('V192: a client without a storage leaves no mark in the browser', async () =>
   await client.preload(titles);
 
   expect(Object.keys(page.globals.localStorage)).toEqual([]);
+});
+
+it('V192: a start in Node is no first visit, although Node has a global named localStorage', () => {
+  expect('localStorage' in globalThis).toBe(true);
+  expect(FirstVisit.begin()).toBeUndefined();
 });
 
 it('V192: a returning user costs the server no query, and gets the first result from the device', async () => {
