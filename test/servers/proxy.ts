@@ -142,7 +142,7 @@ class Way {
 
   #wait(): void {
     const [first] = this.#held;
-    if (first) setTimeout(() => this.#passFirst(), first.due - performance.now());
+    if (first) setTimeout(() => this.#passFirst(), Math.max(0, first.due - performance.now()));
   }
 
   #passFirst(): void {
