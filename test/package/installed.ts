@@ -43,7 +43,7 @@ const tarballName = `${packageFile.name}-${packageFile.version}.tgz`;
  * Users install the package and the templates without a lock file. In tests, npm resolves their ranges as on this day,
  * so that another project's release cannot fail a run. Move the day forward when you pin a later release.
  */
-const pinnedDay = '2027-01-08';
+const pinnedDay = '2027-01-09';
 
 /** With TEST_NEWEST, npm installs what users get today. */
 export const isPinned = !process.env.TEST_NEWEST;
