@@ -42,7 +42,11 @@ export interface EarlyAnswersOptions {
   readonly code: EngineCode;
 }
 
-type Read = Omit<EarlyAnswer, 'result'>;
+export interface EarlyRead {
+  readonly operation: Operation;
+  /** Undefined if the server has not answered. `autoSync` keeps the query all the same. */
+  readonly served?: Result;
+}
 
 /** Copies data without the identities. A leaf may hold any JSON, which is copied whole. */
 function withoutIdentities(data: object, objectKeys: ReadonlySet<string>): Record<string, unknown> {
@@ -59,13 +63,13 @@ export class EarlyAnswers {
   readonly #options: EarlyAnswersOptions;
   /** Whether this user has never had a session on this device. It is false if the storage cannot tell. */
   readonly #isNewUser: Promise<boolean>;
-  /** By its request, the last answer to each query, oldest first. It keeps as many as `autoSync` does by default. */
-  readonly #reads = new Map<string, Read>();
+  /** By its request, each query with its last answer, oldest first. It keeps as many as `autoSync` does by default. */
+  readonly #reads = new Map<string, EarlyRead>();
   /** Sends each call of a query once. */
   readonly #ask = memoized(({ body, headers }: EarlyQuery) => askServer(this.#options.link, body, headers));
   /** The mutations that were called in this tab, but for those that have failed for lack of the engine. */
   #mutations = 0;
-  #device: ((read: Read) => void) | undefined;
+  #device: ((read: EarlyRead) => void) | undefined;
 
   constructor(options: EarlyAnswersOptions) {
     const { link, storage } = options;
@@ -76,8 +80,13 @@ export class EarlyAnswers {
 
   /** The causality token of the oldest answer. The user has seen each row on screen at least up to it. */
   get token(): string | undefined {
-    const [oldest] = this.#reads.values();
-    return oldest && tokenIn(oldest.served);
+    const oldest = [...this.#reads.values()].find(({ served }) => served !== undefined);
+    return oldest?.served && tokenIn(oldest.served);
+  }
+
+  /** Whether `handOver` would give the device something to store. */
+  get hasReads(): boolean {
+    return this.#reads.size > 0;
   }
 
   /** Sends a query before the storage has said whether that is of use. `answer` takes the answer over. */
@@ -97,6 +106,8 @@ export class EarlyAnswers {
   async answer(operation: Operation): Promise<EarlyAnswer | undefined> {
     const query = operation.early;
     if (query === undefined) return undefined;
+    const key = JSON.stringify(query.body);
+    if (!this.#reads.has(key)) this.#keep(key, { operation });
     const prefersDevice = this.#mutations > 0 || !(await this.#isNewUser);
     if (prefersDevice && (await this.#getsCode())) return undefined;
     const served = await this.#ask(query);
@@ -106,12 +117,12 @@ export class EarlyAnswers {
     if (!(await this.#hasNothingUnsent())) return undefined;
     if (!served.data) return { operation, served, result: served };
     if (this.#device) this.#device({ operation, served });
-    else this.#keep(JSON.stringify(query.body), { operation, served });
+    else this.#keep(key, { operation, served });
     return { operation, served, result: { ...served, data: withoutIdentities(served.data, query.objectKeys) } };
   }
 
-  /** Tells the device what the app has read so far, and of each answer that is still on its way (V193). */
-  handOver(device: (read: Read) => void): void {
+  /** Tells the device what the app has asked so far, and of each answer that is still on its way (V193). */
+  handOver(device: (read: EarlyRead) => void): void {
     this.#device = device;
     for (const read of this.#reads.values()) device(read);
     this.#reads.clear();
@@ -138,7 +149,7 @@ export class EarlyAnswers {
     return (await this.#options.monitor.unlessHanging(look.catch(() => false))) ?? false;
   }
 
-  #keep(key: string, read: Read): void {
+  #keep(key: string, read: EarlyRead): void {
     this.#reads.delete(key);
     this.#reads.set(key, read);
     const [oldest = key] = this.#reads.keys();

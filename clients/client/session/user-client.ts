@@ -9,7 +9,7 @@ import type { User } from '../../connection/users.ts';
 import type { Operation } from '../api/operations.ts';
 import { failure } from '../api/results.ts';
 import type { OperationOptions, Result } from '../api/types.ts';
-import { type EarlyAnswer, EarlyAnswers } from '../link/early-answers.ts';
+import { type EarlyAnswer, EarlyAnswers, type EarlyRead } from '../link/early-answers.ts';
 import { OnlineLink } from '../link/online-link.ts';
 import { closed } from '../users/session-errors.ts';
 import type { AppWatch } from './app-watches.ts';
@@ -150,12 +150,11 @@ export class UserClient {
 
   /**
    * V194. A tab without the engine does not hear that another tab has deleted the user's data. Its session would create
-   * the store again, and put the early answers into it. So a user who has left gets no session unless a call needs it.
+   * the store again, and put the early queries into it. So a user who has left gets no session unless a call needs it.
    */
   async #endIfUserHasLeft(): Promise<void> {
     const { connection } = this.#link;
-    const hasAnswers = this.early?.token !== undefined;
-    if (hasAnswers && connection.glance() !== 'same') await connection.presentUser();
+    if (this.early?.hasReads && connection.glance() !== 'same') await connection.presentUser();
     if (this.#phase === 'leaving' && this.#boundCalls === 0) this.end();
   }
 
@@ -179,7 +178,15 @@ export class UserClient {
   }
 
   #endEarlyAnswers(layer: DeviceLayer, { queries }: UserDevice): void {
-    this.early?.handOver(({ operation, served }) => queries.noteRead(operation.request(layer), served));
+    const note = ({ operation, served }: EarlyRead) => {
+      try {
+        queries.noteRead(operation.request(layer), served);
+      } catch (error) {
+        // Only the engine parses a query. The caller of an invalid one has had an error, or gets this one.
+        if (served !== undefined) throw error;
+      }
+    };
+    this.early?.handOver(note);
     this.early = undefined;
   }
 

@@ -59,13 +59,18 @@ export class Queries implements Sources {
     return (this.link.beforeQuery?.(own).then(run) ?? run()).finally(() => this.#release(own));
   }
 
-  /** Does for an answer that the app got before the session had opened what `run` does for any other. */
-  noteRead(request: ClientRequest, result: Result): void {
-    const answer = new ServerAnswer(result, request);
+  /**
+   * Does for a query that the app made before the session had opened what `run` does for any other.
+   * @param result undefined if the server has not answered it
+   */
+  noteRead(request: ClientRequest, result: Result | undefined): void {
     const release = this.device?.session.autoSync?.use(request);
-    this.device?.kept?.take(request, answer);
-    this.device?.session.seen.noteShown(answer);
-    this.device?.warnings.serverAsked(request, result);
+    if (result !== undefined) {
+      const answer = new ServerAnswer(result, request);
+      this.device?.kept?.take(request, answer);
+      this.device?.session.seen.noteShown(answer);
+      this.device?.warnings.serverAsked(request, result);
+    }
     release?.();
   }
 

@@ -391,6 +391,29 @@ it('V193: autoSync keeps what an early query has read', async () => {
   expect(await open('served').client.execute(counted)).toMatchObject({ data, extensions: { source: 'device' } });
 });
 
+it.each([
+  ['a watch', (client: Client) => client.watch(titles, {}, () => {})],
+  ['a query', (client: Client) => void client.execute(titles)],
+])('V193: autoSync keeps %s that has ended without an answer before the engine came', async (_, ask) => {
+  await using world = await World.open();
+  const { device, open, serve } = await openApp(world);
+  device.goOffline();
+  const first = open('missing');
+  void first.client.execute('{ notes { nodes { title(: } } }');
+  const stop = ask(first.client);
+  await world.pass(5_000);
+  stop?.();
+  device.goOnline();
+  await serve();
+  await world.pass(60_000);
+  await first.close();
+
+  device.goOffline();
+
+  const result = await open('served').client.execute(titles);
+  expect(result).toMatchObject({ data: titled('tea'), extensions: { source: 'device' } });
+});
+
 it('V193: the rows that another tab has stored do not take the screen back in time', async () => {
   await using world = await World.open();
   const { server, device, open, serve, visit } = await openApp(world);
