@@ -1,6 +1,6 @@
 /** Runs the source of a release from this clone's history, with today's packages. */
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startChild } from '../servers/child.ts';
@@ -9,12 +9,22 @@ import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
 
+/** The packages that a release cannot use in today's version, with the alias of an older one. */
+const olderPackages: Readonly<Record<string, string>> = { fresh: 'fresh-2' };
+
+async function linkPackages(folder: string): Promise<void> {
+  const installed = join(root, 'node_modules');
+  await mkdir(folder);
+  for (const name of await readdir(installed))
+    await symlink(join(installed, olderPackages[name] ?? name), join(folder, name), 'junction');
+}
+
 /** @returns a temporary folder, which the caller removes */
 export async function unpackRelease(release: string): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   execFileSync(program('git'), ['archive', '--output', join(cwd, 'release.tar'), release], { cwd: root });
   execFileSync('tar', ['-xf', 'release.tar'], { cwd });
-  await symlink(join(root, 'node_modules'), join(cwd, 'node_modules'), 'junction');
+  await linkPackages(join(cwd, 'node_modules'));
   return cwd;
 }
 
