@@ -5,14 +5,12 @@
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { TooManySubscriptionsError } from '../../common/errors.ts';
-import { heapBytes } from '../../common/heap.ts';
 import { memoryLimits } from '../../common/limits/memory.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import type { SubscriptionRoom } from '../../resolvers/context.ts';
+import { oldGenerationBytes } from './old-generation.ts';
 
 const mebibyte = 1024 * 1024;
-/** V8's limit includes the young generation, by default three times 16 MiB, where nothing stays. */
-const youngBytes = 48 * mebibyte;
 
 /** Keeps the first few subscriptions from being blamed for all that the heap holds. */
 const baseSubscriptions = 100;
@@ -27,7 +25,7 @@ export interface Heap {
 }
 
 const heapOfProcess: Heap = {
-  limitBytes: heapBytes - youngBytes,
+  limitBytes: oldGenerationBytes,
   usedBytes: () => getHeapStatistics().used_heap_size,
   onFullCollection(listener) {
     const observer = new PerformanceObserver((list) => {

@@ -78,7 +78,8 @@ describe('L43: a client that never reads', () => {
     const opened = await Promise.all(Array.from({ length: 24 }, openAcknowledged));
     const query = '{ document(collection: "large", id: "a") { value } }';
     await Promise.all(opened.map((socket) => writeOften(socket, operation(query, '1'), 1)));
-    const allowed = (heapMebibytes / 4 / 8) | 0;
+    // The limit is a quarter of the heap, which has up to 96 MiB of young generation beside its old space.
+    const allowed = Math.floor((heapMebibytes + 96) / 4 / 8);
     await eventually('no more are open than may be', async () => (await sockets()) <= allowed);
     expect(await sockets()).toBeGreaterThan(0);
     for (const socket of opened) socket.destroy();

@@ -41,11 +41,13 @@ export class StorageReports {
     signal.addEventListener('abort', unsubscribe);
   }
 
-  /** Repeats a failure for a tab that has just begun to follow. */
+  /**
+   * Tells the leader's state when a tab begins to follow, also a good one. That tab may have led until now, and have
+   * announced a failure that nobody else would take back.
+   */
   repeat(): void {
     const { tabs, state } = this.#options;
-    const error = errorOf(state.get());
-    if (error && tabs.isLeader) tabs.tell({ kind: 'storage', errors: error.errors });
+    if (tabs.isLeader) tabs.tell({ kind: 'storage', errors: errorOf(state.get())?.errors });
   }
 
   leadChanged(): void {

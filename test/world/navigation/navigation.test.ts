@@ -15,3 +15,14 @@ it.each(seeds)('navigation %i shows and keeps what the server gives', { timeout:
   if (fault) expect.fail(reportNavigation({ schedule, fault }));
   expect(answers).toBeGreaterThan(0);
 });
+
+it('a tab recovers from a failure that a former leader has announced', { timeout: 180_000 }, async () => {
+  const drawn = drawNavigation(54, 'all');
+  const chosen = [309, 315, 316, 25, 26, 27, 28, 33, 317, 319, 320, 321];
+  const steps = drawn.steps.filter(({ number }) => chosen.includes(number));
+
+  const { faults, effects } = await runNavigation({ ...drawn, steps, hasLateChunks: true });
+
+  expect(effects.filter((kind) => kind === 'storage fails')).toHaveLength(2);
+  expect(faults).toEqual([]);
+});
