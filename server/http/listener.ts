@@ -7,6 +7,7 @@ import { awaitExpectation } from '../../common/http/expectation.ts';
 import { httpLimits } from '../../common/limits/http.ts';
 import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import type { Certificate } from './certificate.ts';
+import { offersWebSocket } from './offered-protocol.ts';
 
 /** What answers the requests. */
 export interface RequestHandler {
@@ -41,8 +42,8 @@ export function createListener(
   certificate: Certificate | undefined,
   idleMilliseconds: number = httpLimits.idleConnectionMilliseconds,
 ): Listener {
-  const times = timeoutsOf(idleMilliseconds);
-  const { server, cutConnections } = certificate === undefined ? plain(times) : overTls(times, certificate);
+  const options = { ...timeoutsOf(idleMilliseconds), shouldUpgradeCallback: offersWebSocket };
+  const { server, cutConnections } = certificate === undefined ? plain(options) : overTls(options, certificate);
   server.maxConnections = httpLimits.connections;
   /** The requests that wait until the port is closed. */
   let held: (() => void)[] | undefined;
@@ -112,13 +113,17 @@ interface Connections {
   cutConnections(): void;
 }
 
-function plain(times: ServerOptions): Connections {
-  const server = createServer(times);
+function plain(options: ServerOptions): Connections {
+  const server = createServer(options);
   return { server, cutConnections: () => server.closeAllConnections() };
 }
 
-function overTls(times: ServerOptions, certificate: Certificate): Connections {
-  const server = createTlsServer({ ...times, ...certificate.served, handshakeTimeout: httpLimits.headersMilliseconds });
+function overTls(options: ServerOptions, certificate: Certificate): Connections {
+  const server = createTlsServer({
+    ...options,
+    ...certificate.served,
+    handshakeTimeout: httpLimits.headersMilliseconds,
+  });
   certificate.renewed = (pair) => server.setSecureContext(pair);
   // Node's closeAllConnections leaves out those whose handshake is not finished.
   const sockets = new Set<Socket>();

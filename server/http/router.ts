@@ -389,7 +389,7 @@ export class Router {
   /** Answers a request that offers another protocol: opens a WebSocket, or refuses it. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     if (!offersWebSocket(request)) {
-      declineOffer(request, socket, head);
+      declineOffer(request, socket);
       return;
     }
     const isResolved = resolveTarget(request);

@@ -36,11 +36,15 @@ export async function bundle<Exports>(
     plugins: mutation ? [mutating(mutation)] : [],
     ...options,
   });
-  let run: ReturnType<typeof compileFunction> | undefined;
+  const code = `${outputFiles[0]?.text}; return exported`;
+  // Test files that share a worker share a bundle, and may give it different globals.
+  const functionsByNames = new Map<string, ReturnType<typeof compileFunction>>();
   return (globals) => {
     const self = { Promise, Array, Object, Map, Set, Uint8Array, ArrayBuffer, ...globals };
     const all = { ...globals, globalThis: self, self, window: self, global: undefined, process: undefined };
-    run ??= compileFunction(`${outputFiles[0]?.text}; return exported`, Object.keys(all), { filename: 'bundle' });
+    const names = Object.keys(all);
+    const run = functionsByNames.get(names.join()) ?? compileFunction(code, names, { filename: 'bundle' });
+    functionsByNames.set(names.join(), run);
     return run(...Object.values(all));
   };
 }

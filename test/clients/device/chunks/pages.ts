@@ -25,7 +25,7 @@ export const notesWith = (
 
 export const titles = '{ notes { nodes { title } } }';
 
-/** The browser caches each chunk that it has downloaded. @param moreGlobals must have the same names in a test file */
+/** The browser caches each chunk that it has downloaded. */
 export async function openApp(world: World, collections = notesWith(), moreGlobals: object = {}) {
   const site = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret } });
   const server = site.at(0);
