@@ -137,11 +137,11 @@ describe('a plan', () => {
 
   it('has a limited number of fields, whatever the fragments', () => {
     const fragments = Array.from(
-      { length: 20 },
+      { length: 11 },
       (_, n) => `fragment f${n} on Cat { a: cat { ...f${n + 1} } b: cat { ...f${n + 1} } }`,
     );
     expect(() =>
-      planOf(`{ cat { ...f0 } } ${fragments.join(' ')} fragment f20 on Cat { text }`, { room: 1_000 }),
+      planOf(`{ cat { ...f0 } } ${fragments.join(' ')} fragment f11 on Cat { text }`, { room: 1_000 }),
     ).toThrow(NotPlannedError);
     // The fields of an interface are planned for each object type when its first value arrives.
     const plan = planOf('{ thing { thing { text } } }', { room: 2 });
