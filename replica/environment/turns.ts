@@ -195,6 +195,11 @@ export class Turns {
     return now >= this.#endsAt;
   }
 
+  /** Whether other work keeps the event loop busy. @deprecated Tideline no longer asks this. */
+  get isStretched(): boolean {
+    return this.#milliseconds > this.#options.milliseconds;
+  }
+
   /** L89. Whether events wait for their execution. */
   get hasWaitingEvents(): boolean {
     return this.#waiting.events.size > 0;

@@ -177,7 +177,7 @@ it('lets `tideline check` tell a field that would be read from another key', asy
 
   const { code, stdout } = await runCommand(check, '--url', site.replicas[0].url);
 
-  expect(stdout.match(/\S+ is stored as .* option was/g)).toEqual([
+  expect(stdout.match(/\S+ is stored as .*? option was/g)).toEqual([
     'rows0.text is stored as "Flight Date", and would be read from "text": put "Flight Date" first in its option was',
     'rows1.text is stored as "a.b", and would be read from "a,b": put "a.b" first in its option was',
   ]);

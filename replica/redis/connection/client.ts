@@ -49,6 +49,7 @@ export function plainClient({ host, port }: RedisHost, address: RedisAddress, re
     ...(address.tls ? { tls: tlsOptions(host, address) } : {}),
     lazyConnect: true,
     disableClientInfo: true,
+    maintNotifications: 'disabled',
     enableReadyCheck: false,
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,

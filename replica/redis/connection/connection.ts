@@ -67,6 +67,8 @@ export class Connection {
       ...connectorOptions({ address, locator: this.#locator, failed, found, longStrings }),
       connectionName: name,
       disableClientInfo: true,
+      // ioredis would move to another server by itself, past the checks that each new connection gets here.
+      maintNotifications: 'disabled',
       lazyConnect: true,
       commandTimeout: commandTimeoutMilliseconds,
       // Commands never wait for a connection and are never resent: the caller decides.

@@ -41,7 +41,6 @@ function openSite(url: string, namespace = 'test') {
 const wrongReplies = [
   '_\r\n',
   '*1\r\n_\r\n',
-  '>1\r\n_\r\n',
   '>3\r\n+subscribe\r\n_\r\n_\r\n',
   '*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n:7\r\n_\r\n',
   'HTTP/1.1 400 Bad Request\r\n',
@@ -65,6 +64,23 @@ it('P11: each connection ends at a reply that nothing waits for, and is made aga
 
   await hearing(site, heard);
   await expect.poll(() => site.log.head().catch(String)).toMatchObject({ position: wrongReplies.length });
+});
+
+it('P11: a push without a type is no reply, and no connection asks for the pushes of a maintenance', async () => {
+  const requests: string[] = [];
+  const { port } = await startFaultyProxy((request, reply) => {
+    requests.push(request);
+    return request.includes('eval') && reply.startsWith('*') ? `>1\r\n_\r\n${reply}` : reply;
+  });
+  const site = openSite(`redis://127.0.0.1:${port}`, 'pushes');
+  await connected(site.log);
+  const head = await site.log.create('log');
+
+  await appendAtLast(site.log, head, 1, 1);
+
+  expect(await site.log.head()).toMatchObject({ position: 1 });
+  expect(requests.join()).toMatch(/eval/);
+  expect(requests.join()).not.toMatch(/maint_notifications/i);
 });
 
 it('P11: a subscriber drops a message that has no bytes', async () => {

@@ -91,7 +91,8 @@ it('begins a new trace after a malformed traceparent', async () => {
     await post(`${site.url}/graphql`, admin, { query: '{ __typename }', extensions: { traceparent, tracestate: 1 } });
   await site.close();
 
-  expect(collector.spans.map(({ parentSpanId, status }) => [parentSpanId, status.code])).toEqual(
+  // OTLP's JSON may leave out a member that has its default value.
+  expect(collector.spans.map(({ parentSpanId, status }) => [parentSpanId, status.code ?? 0])).toEqual(
     malformed.map(() => [undefined, 0]),
   );
 });
