@@ -195,7 +195,7 @@ export class Turns {
     return now >= this.#endsAt;
   }
 
-  /** Whether other work keeps the event loop busy. @deprecated Tideline no longer asks this. */
+  /** Whether other work keeps the event loop busy. @deprecated It is kept for programs that read it. */
   get isStretched(): boolean {
     return this.#milliseconds > this.#options.milliseconds;
   }

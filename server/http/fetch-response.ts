@@ -22,7 +22,7 @@ export async function sendResponse(res: ServerResponse, response: Response, secr
   if (res.headersSent || res.destroyed) return;
   setHead(res, response);
   if (!response.headers.get('content-type')?.includes('json') || response.headers.has('content-encoding')) {
-    // The pipeline adds seven listeners, and Node prints a warning at the eleventh.
+    // `pipeline` adds seven `close` listeners to ours. Above ten, Node prints a warning of a leak into the log.
     res.setMaxListeners(0);
     // It fails if the client leaves.
     await pipeline(response.body ?? [], res).catch(() => res.destroy());

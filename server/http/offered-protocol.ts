@@ -6,7 +6,7 @@ import { EventEmitter } from 'node:events';
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 
-/** As the `shouldUpgradeCallback` of a server, it makes Node treat other offers as ordinary requests. */
+/** Our own server gives this to Node as `shouldUpgradeCallback`, so any other offer arrives as an ordinary request. */
 export const offersWebSocket = ({ headers: { upgrade = '' } }: IncomingMessage): boolean =>
   upgrade.split(',').some((protocol) => protocol.trim().toLowerCase() === 'websocket');
 
@@ -26,7 +26,7 @@ export function declineOffer(request: IncomingMessage, upgraded: Duplex): void {
 function answerInTurn(server: EventEmitter, request: IncomingMessage): void {
   const { socket } = request;
   if (socket.destroyed) return;
-  // The response must not overtake that to an earlier request.
+  // HTTP/1.1 sends responses in the order of their requests, so this one waits for one that is still being sent.
   const earlier: unknown = '_httpMessage' in socket ? socket._httpMessage : null;
   if (earlier instanceof ServerResponse) {
     earlier.once('close', () => answerInTurn(server, request));

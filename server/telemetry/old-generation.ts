@@ -1,9 +1,12 @@
-/** V8's limit of the heap includes the young generation, where nothing stays. No API tells its size. */
+/**
+ * The part of V8's heap that can hold lasting data. The limit that V8 reports also includes the young generation, which
+ * holds only new objects. No API gives its size, so this module repeats V8's calculation.
+ */
 import { totalmem } from 'node:os';
 import { heapBytes } from '../../common/heap.ts';
 import { mebibyte } from '../../common/limits/units.ts';
 
-/** V8 gives each of the three young spaces a 128th of the memory, rounded up to a power of two, up to this size. */
+/** The young generation has three spaces. Each gets 1/128 of the memory, rounded up to a power of two, at most this. */
 const mostSpaceBytes = 32 * mebibyte;
 
 const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);

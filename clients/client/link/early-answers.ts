@@ -42,9 +42,10 @@ export interface EarlyAnswersOptions {
   readonly code: EngineCode;
 }
 
-export interface EarlyRead {
+/** A query that the app has made before the engine was loaded. */
+interface EarlyRead {
   readonly operation: Operation;
-  /** Undefined if the server has not answered. `autoSync` keeps the query all the same. */
+  /** The server's answer, if one came. Without it, the device still syncs the query's rows for later offline use. */
   readonly served?: Result;
 }
 
@@ -63,7 +64,7 @@ export class EarlyAnswers {
   readonly #options: EarlyAnswersOptions;
   /** Whether this user has never had a session on this device. It is false if the storage cannot tell. */
   readonly #isNewUser: Promise<boolean>;
-  /** By its request, each query with its last answer, oldest first. It keeps as many as `autoSync` does by default. */
+  /** The queries so far, keyed by their request's body, oldest first. Their number has the limit of `autoSync`. */
   readonly #reads = new Map<string, EarlyRead>();
   /** Sends each call of a query once. */
   readonly #ask = memoized(({ body, headers }: EarlyQuery) => askServer(this.#options.link, body, headers));
@@ -84,7 +85,7 @@ export class EarlyAnswers {
     return oldest?.served && tokenIn(oldest.served);
   }
 
-  /** Whether `handOver` would give the device something to store. */
+  /** Whether the app has made any query, which the device would write to the user's storage. */
   get hasReads(): boolean {
     return this.#reads.size > 0;
   }
@@ -121,7 +122,7 @@ export class EarlyAnswers {
     return { operation, served, result: { ...served, data: withoutIdentities(served.data, query.objectKeys) } };
   }
 
-  /** Tells the device what the app has asked so far, and of each answer that is still on its way (V193). */
+  /** Calls `device` for each query so far, and later for each answer that is still on its way (V193). */
   handOver(device: (read: EarlyRead) => void): void {
     this.#device = device;
     for (const read of this.#reads.values()) device(read);

@@ -7,9 +7,10 @@ import { Lock } from '../../connection/lock.ts';
 import { statusOf } from '../../connection/status.ts';
 import type { User } from '../../connection/users.ts';
 import type { Operation } from '../api/operations.ts';
+import type { ClientRequest } from '../api/requests.ts';
 import { failure } from '../api/results.ts';
 import type { OperationOptions, Result } from '../api/types.ts';
-import { type EarlyAnswer, EarlyAnswers, type EarlyRead } from '../link/early-answers.ts';
+import { type EarlyAnswer, EarlyAnswers } from '../link/early-answers.ts';
 import { OnlineLink } from '../link/online-link.ts';
 import { closed } from '../users/session-errors.ts';
 import type { AppWatch } from './app-watches.ts';
@@ -18,6 +19,15 @@ import type { DeviceLayer } from './device-chunk.ts';
 import type { DeviceCode } from './device-code.ts';
 import { EarlyMutations } from './early-mutations.ts';
 import type { Device, UserDevice } from './user-device.ts';
+
+/** A query is first parsed when the engine has loaded. Its own call reports a syntax error, so this one need not. */
+function requestIfValid(operation: Operation, layer: DeviceLayer): ClientRequest | undefined {
+  try {
+    return operation.request(layer);
+  } catch {
+    return undefined;
+  }
+}
 
 export class UserClient {
   readonly user: User;
@@ -178,15 +188,10 @@ export class UserClient {
   }
 
   #endEarlyAnswers(layer: DeviceLayer, { queries }: UserDevice): void {
-    const note = ({ operation, served }: EarlyRead) => {
-      try {
-        queries.noteRead(operation.request(layer), served);
-      } catch (error) {
-        // Only the engine parses a query. The caller of an invalid one has had an error, or gets this one.
-        if (served !== undefined) throw error;
-      }
-    };
-    this.early?.handOver(note);
+    this.early?.handOver(({ operation, served }) => {
+      const request = requestIfValid(operation, layer);
+      if (request !== undefined) queries.noteRead(request, served);
+    });
     this.early = undefined;
   }
 
