@@ -1,6 +1,6 @@
 /**
  * `npm run test:mutations` breaks each rule in one place of a copy of the code, and expects a test to fail. It writes
- * a page for each suite, such as docs/internals/merge-mutants.md. `--suite merge|sync|sites|world` runs one. `--only TEXT` runs
+ * a page for each suite, such as test/mutations/merge.md. `--suite merge|sync|sites|world` runs one. `--only TEXT` runs
  * the mutations whose rule or sentence contains the text, and writes no file.
  */
 import { spawn } from 'node:child_process';
@@ -25,7 +25,7 @@ const longestMilliseconds = 240_000;
 interface Suite {
   readonly name: string;
   readonly mutations: readonly Mutation[];
-  /** The title of the page in docs/internals/. */
+  /** The title of its page in this folder. */
   readonly title: string;
   readonly introduction: readonly string[];
   /** The tests for a mutated file, in stages. Tests of single rules come first: they fail faster, and name the rule. */
@@ -42,7 +42,7 @@ const suites: readonly Suite[] = [
     mutations: mergeMutations,
     title: 'Each merge rule, broken',
     introduction: [
-      'Each mutation breaks a rule of [data-model.md](data-model.md) in one place of `replica/crdt/`, and a test must fail. The table',
+      'Each mutation breaks a rule of [data-model.md](../../docs/internals/data-model.md) in one place of `replica/crdt/`, and a test must fail. The table',
       'names the first test that did.',
     ],
     stages: () => [
@@ -56,7 +56,7 @@ const suites: readonly Suite[] = [
     mutations: syncMutations,
     title: 'Each rule of replication, broken',
     introduction: [
-      'Each mutation breaks a rule of [protocol.md](protocol.md) or [snapshots-in-a-bucket.md](snapshots-in-a-bucket.md), or the promise of a',
+      'Each mutation breaks a rule of [protocol.md](../../docs/internals/protocol.md) or [snapshots-in-a-bucket.md](../../docs/internals/snapshots-in-a-bucket.md), or the promise of a',
       'part, in one place of `replica/sync/`. A test other than the simulation must fail. The table names the first test that did.',
     ],
     stages: (file) => {
@@ -69,7 +69,7 @@ const suites: readonly Suite[] = [
     mutations: ofSites,
     title: 'Each rule of linked sites, broken',
     introduction: [
-      'Each mutation leaves out one part of a rule of [linked-sites.md](linked-sites.md). A test of one scenario must fail, without the',
+      'Each mutation leaves out one part of a rule of [linked-sites.md](../../docs/internals/linked-sites.md). A test of one scenario must fail, without the',
       'random schedules. The table names the first test that did.',
     ],
     stages: () => [
@@ -84,7 +84,7 @@ const suites: readonly Suite[] = [
     title: 'Faults between features, put back',
     introduction: [
       'Each mutation puts back a fault that the product has had, or breaks a promise about a failing storage. The judge of',
-      '[the world](world.md) must notice it in a part of a random schedule. The table names that seed.',
+      '[the world](../../docs/internals/world.md) must notice it in a part of a random schedule. The table names that seed.',
     ],
     stages: (_, rule) => [['test/world/schedules/stories.test.ts', '-t', `${rule}:`]],
   },
@@ -204,11 +204,11 @@ async function run({ mutations, name, title, introduction, stages }: Suite): Pro
     `# ${title}`,
     '',
     ...introduction,
-    `Tests noticed ${chosen.length - survivors.length} of ${chosen.length} mutations. \`npm run test:mutations\` writes this page; the mutations are in \`test/mutations/\`.`,
+    `Tests noticed ${chosen.length - survivors.length} of ${chosen.length} mutations. \`npm run test:mutations\` writes this page, from the mutations in this folder.`,
     '',
     markdownTable([['mutation', 'rule', 'in', 'the test that fails'], ...rows], 'TEXT'),
   ].join('\n');
-  if (options.only === undefined) writeFileSync(join(root, `docs/internals/${name}-mutants.md`), text);
+  if (options.only === undefined) writeFileSync(join(root, `test/mutations/${name}.md`), text);
   console.log(`${name}: ${chosen.length - survivors.length} of ${chosen.length} were noticed`);
   return survivors.length;
 }
