@@ -58,7 +58,7 @@ if (!quiet)
 Then open http://localhost:${port} in two windows. README.md there says what each file is for.`);
 
 function readArguments() {
-  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.3.0.tgz
+  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.4.0.tgz
 --template chooses the app: ${Object.keys(templates).join(' or ')}
 --quiet prints only errors`;
   try {

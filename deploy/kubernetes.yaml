@@ -39,7 +39,7 @@ spec:
       containers:
         - name: tideline
           # The image that you have built and pushed.
-          image: registry.example.org/tideline:0.3.0
+          image: registry.example.org/tideline:0.4.0
           envFrom:
             - secretRef: { name: tideline }
           env:
