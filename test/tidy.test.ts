@@ -24,7 +24,7 @@ const code = files.filter(isCode);
 const tests = code.filter(isTest);
 const product = code.filter((file) => !isTest(file));
 const isBeside = ({ path }: { readonly path: string }): boolean =>
-  /^(bench|examples|create-tideline|manual)\//.test(path);
+  /^(bench|examples|create-tideline|docs\/manual)\//.test(path);
 const byPath = new Map(files.map((file) => [file.path, file]));
 const documents = files.filter(({ path }) => /^(docs\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path));
 

@@ -14,7 +14,7 @@ import { root } from '../tidy/source-files.ts';
 import { partOfPage } from './pages.ts';
 
 const run = promisify(execFile);
-const manual = join(root, 'manual');
+const manual = join(root, 'docs/manual');
 const patient = { timeout: 300_000 };
 
 let url: string;

@@ -62,7 +62,7 @@ function remedyFor(name: ProgramName): string {
 
 const examples = ['examples/todo', 'examples/tracker', 'examples/inspections'];
 const clients = ['test/clients', 'test/clients/postgresql', 'test/clients/react-native'];
-const known = [...Object.keys(programs), ...clients, ...examples, 'console', 'manual', 'test/images'];
+const known = [...Object.keys(programs), ...clients, ...examples, 'console', 'docs/manual', 'test/images'];
 const isForImages = (name: string) => (isProgram(name) ? sourcesOf(name).isForImages : name === 'test/images');
 const asked = process.argv.length > 2 ? process.argv.slice(2) : known.filter((name) => !isForImages(name));
 if (!asked.every((name) => known.includes(name)))

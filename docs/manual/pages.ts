@@ -9,7 +9,7 @@ export class BrokenLinkError extends Error {
   readonly code = 'BROKEN_LINK';
 }
 
-export const root = join(import.meta.dirname, '..');
+export const root = join(import.meta.dirname, '../..');
 
 const contents = 'docs/README.md';
 const picture = /\.(png|svg)$/;

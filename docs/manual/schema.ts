@@ -43,5 +43,5 @@ export const genericSchemaPage = (): string =>
 
 A server without definitions has this schema. The option \`api: { generic: false }\` hides most of it from an app's users.
 `,
-    'manual/no-collections.ts',
+    'docs/manual/no-collections.ts',
   );

@@ -1,7 +1,7 @@
 /** The reference of exports, which TypeDoc makes from the declarations in the package. */
 import { join } from 'node:path';
 import { Application, Converter, ReflectionKind } from 'typedoc';
-import packageFile from '../package.json' with { type: 'json' };
+import packageFile from '../../package.json' with { type: 'json' };
 import { root } from './pages.ts';
 
 /** The name under which programs import each declaration file. */

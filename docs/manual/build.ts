@@ -1,4 +1,4 @@
-/** `npm run build:manual`: builds the website of the manual into manual/dist, without a network. */
+/** `npm run build:manual`: builds the website of the manual into docs/manual/dist, without a network. */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { build } from 'vitepress';

@@ -1,9 +1,9 @@
-/** How VitePress turns the pages that manual/build.ts has collected into a website. */
+/** How VitePress turns the pages that docs/manual/build.ts has collected into a website. */
 import { readFileSync } from 'node:fs';
 import { slug } from 'github-slugger';
 import { type DefaultTheme, defineConfig, type MarkdownRenderer } from 'vitepress';
 import llms from 'vitepress-plugin-llms';
-import packageFile from '../../package.json' with { type: 'json' };
+import packageFile from '../../../package.json' with { type: 'json' };
 
 /** Each part of the list of contents becomes a group. */
 function sidebarOf(contents: string): DefaultTheme.SidebarItem[] {
