@@ -16,7 +16,7 @@ const seconds = Number(options.seconds);
 const turns = Number(options.turns);
 
 const writerCounts = [1, 16, 64];
-/** The same warm-up as in bench:site: V8 compiles hot code in the first seconds. */
+/** The same warm-up as in the bench `site`: V8 compiles hot code in the first seconds. */
 const firstWarmUpSeconds = 10;
 const warmUpSeconds = 0.2;
 

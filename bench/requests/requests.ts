@@ -4,7 +4,7 @@ import { documentLimits } from '../../common/limits/documents.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { collection, idOf } from '../crdt/workload.ts';
 
-/** @param url of a server with the documents of `bench:scale` */
+/** @param url of a server with the documents of the bench `scale` */
 export type LargeRequest = (url: string) => Promise<unknown>;
 
 function post(url: string, query: string, accept: string, signal?: AbortSignal): Promise<Response> {

@@ -10,17 +10,10 @@ const { bench, soak, ...others } = packageFile.scripts;
 const run = (script: string, ...args: readonly string[]) =>
   spawnSync(process.execPath, ['--import', ...script.split(' '), ...args], { cwd: root, encoding: 'utf8' });
 
-it('no bench or soak gets a script of its own, besides the released aliases', () => {
-  const benches = 'access app attachments compare console crdt live plans presence requests scale site sites tracing';
-  const soaks = 'access attachments live query rxdb sites tanstack text';
-
+it('no bench or soak gets a script of its own', () => {
   const aliases = Object.entries(others).filter((entry) => /^bench|bench\/|soak|TEST_TIMES/.test(entry.join(' ')));
 
-  expect(Object.fromEntries(aliases), 'add a row to the table of `bench` or `soak` instead').toEqual({
-    ...Object.fromEntries(benches.split(' ').map((name) => [`bench:${name}`, `${bench} ${name}`])),
-    ...Object.fromEntries(soaks.split(' ').map((name) => [`test:${name}-soak`, `${soak} ${name}`])),
-    'test:soak': `${soak} crdt`,
-  });
+  expect(aliases, 'add a row to the table of `bench` or `soak` instead').toEqual([]);
 });
 
 it('a wrong name of a bench lists every bench', () => {

@@ -1,4 +1,4 @@
-/** A page for `bench:app`. It loads the issues with one adapter into IndexedDB, and notes when a query shows them. */
+/** A page for the bench `app`. It loads the issues into IndexedDB with one adapter, and notes when a query shows them. */
 import { createCollection, createLiveQueryCollection } from '@tanstack/db';
 import { createRxDatabase, type RxCollection } from 'rxdb';
 import { getRxStorageDexie } from 'rxdb/plugins/storage-dexie';
