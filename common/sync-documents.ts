@@ -1,7 +1,7 @@
 /** What the device client sends on its own account. Servers trust these texts (W27), so a released one must stay. */
 import { fenceDocument } from './fence-document.ts';
 
-/** That of release 0697735b, whose servers know no other. */
+/** That of release 0.2.0, whose servers know no other. */
 export const syncDocument = `subscription TidelineSync(
   $scopes: [SyncScope!]!, $after: String, $atLeast: CausalToken, $client: String, $sent: [SyncOperation!],
   $manifest: String, $mutations: [String!]

@@ -172,7 +172,7 @@ function report(sides: readonly Side[], issues: number): readonly string[] {
 export async function measureAfterImport(compiled: Compiled, baseline: Baseline, issues: number) {
   const sides: Side[] = [];
   const folder = join(baseline.folder, 'site');
-  for (const [name, checkout] of Object.entries({ 'this commit': root, [baseline.commit]: baseline.checkout })) {
+  for (const [name, checkout] of Object.entries({ 'this commit': root, [baseline.name]: baseline.checkout })) {
     rmSync(folder, { recursive: true, force: true });
     await using server = await Tideline.start(compiled, folder, withoutBudget, checkout);
     const side = await measureSide(name, server, issues);

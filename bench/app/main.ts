@@ -141,7 +141,7 @@ try {
   const isWanted = (part: string) => (options.part === undefined ? options.only === undefined : options.part === part);
   if (options.part === undefined || options.part === 'postgres') await measureQueries();
   if (isWanted('import')) {
-    using baseline = new Baseline(options.with ?? '9fcc75e0');
+    using baseline = new Baseline(options.with ?? '0.3.0');
     publish(
       'Requests after an import',
       await measureAfterImport(compiled, baseline, Number(options.issues ?? 150_000)),

@@ -30,7 +30,7 @@ function assigneesOf(team: Team): string[] {
 
 /**
  * `devices` declare all collections. For the board, `autoSync` derives a window for each column and the set of the assignees.
- * @param hasEach false for release 0697735b, which gets the same rows from plain filters
+ * @param hasEach false for release 0.2.0, which gets the same rows from plain filters
  */
 export function scopesOf(kind: DeviceKind, team: Team, hasEach: boolean): readonly Scope[] {
   if (kind === 'devices') return collections.map((collection) => ({ collection }));
@@ -54,7 +54,7 @@ interface DeviceVariables {
   readonly client: string;
 }
 
-/** The request of a client without unsent writes. @param run undefined for release 0697735b, which has no modes */
+/** The request of a client without unsent writes. @param run undefined for release 0.2.0, which has no modes */
 export function syncRequestOf(device: DeviceVariables, run: { mode: SyncMode; name: string } | undefined) {
   const extensions = { causality: false, roaming: true };
   const variables = { ...device, sent: [], mutations: [] };

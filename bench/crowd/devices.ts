@@ -23,7 +23,7 @@ function interned(text: string): string {
   return texts.get(text) ?? text;
 }
 
-/** The addresses of the servers that have no bulk route, as release 0697735b. */
+/** The addresses of the servers that have no bulk route, as release 0.2.0. */
 const formerServers = new Set<string>();
 
 function changed(text: string, changes: readonly ScopeChange[]): string {

@@ -110,7 +110,7 @@ const own: Version = { suffix: '', checkout: root, folder: join(baseline.folder,
 const other: Version | undefined =
   options.with === undefined
     ? undefined
-    : { suffix: `, at ${baseline.commit}`, checkout: baseline.checkout, folder: join(baseline.folder, 'other') };
+    : { suffix: `, at ${baseline.name}`, checkout: baseline.checkout, folder: join(baseline.folder, 'other') };
 
 async function reportCosts(): Promise<void> {
   const plan: Plan = { compiled, teams, workloads, cases };

@@ -96,7 +96,7 @@ async function measureReturn(plan: ReturnPlan, version: Version, workload: Retur
   return { workload, version, members: members.length, live, retries, during, atRest, heapBytes };
 }
 
-/** The devices leave in batches, as 0697735b has no memory for more than 4,600 that stay after their first load. */
+/** The devices leave in batches, as 0.2.0 has no memory for more than 4,600 that stay after their first load. */
 async function loadDevices(site: Site, members: readonly Member[], kind: DeviceKind): Promise<void> {
   const batch = 2_000;
   for (let start = 0; start < members.length; start += batch) {

@@ -12,8 +12,7 @@ import { printResults } from '../publish.ts';
 import { markdownTable } from '../table.ts';
 import { measurePair, warmUpRounds } from './pair.ts';
 
-/** Release 0.3.0. */
-const fixedRelease = '9fcc75e0';
+const fixedRelease = '0.3.0';
 
 const { values: options } = parseArgs({
   options: {
@@ -43,11 +42,11 @@ for (let pair = 0; pair < pairs; pair += 1) {
 }
 
 printResults('Drift since a release', [
-  `The table compares this commit with ${baseline.commit}. Both servers are embedded, and answer the generic API without`,
+  `The table compares this commit with ${baseline.name}. Both servers are embedded, and answer the generic API without`,
   'rules. Times are the processor time of the server, and a start ends when the server is ready.',
   '',
   markdownTable([
-    ['', 'this commit', baseline.commit, 'ratio', 'ratios of the pairs', 'drifted'],
+    ['', 'this commit', baseline.name, 'ratio', 'ratios of the pairs', 'drifted'],
     ...Array.from(measured, ([name, byPair]) => [...rowOfPairs({ name }, byPair), hasDrifted(byPair) ? 'YES' : 'no']),
   ]),
   '',

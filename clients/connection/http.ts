@@ -147,7 +147,7 @@ function errorsIn(body: Body | undefined): readonly GraphQLAnswerError[] | undef
   return errors.some((error) => error?.extensions?.retry !== undefined) ? errors : undefined;
 }
 
-/** Release 2786244 refuses every push of this adapter. The write must wait for a newer replica, and not be undone. */
+/** Preview 2 refuses every push of this adapter. The write must wait for a newer replica, and not be undone. */
 const isOfFormerRelease = ({ message, extensions }: GraphQLAnswerError): boolean =>
   extensions?.code === 'BAD_USER_INPUT' &&
   /^(the body|rows\.\d+): Unrecognized key: "(causality|settles)"$/.test(message);

@@ -109,7 +109,7 @@ export interface OutboxWrite {
   readonly generation?: number;
   /** W18. The idempotency stamp from before its first attempt. */
   readonly since?: string | undefined;
-  /** V39. The causality token of an accepted operation. Release 0697735b stored none. */
+  /** V39. The causality token of an accepted operation. Release 0.2.0 stored none. */
   readonly acceptedAt?: string | undefined;
   /** V172. Since when the device's site is known to lack this operation, which a linked site has accepted. */
   readonly awaitedSince?: number | undefined;

@@ -178,7 +178,7 @@ export const endsOperation = (error: RequestError, failures: number): boolean =>
 export const isReplicaBehind = (error: unknown): boolean =>
   error instanceof RequestError && error.code === 'REPLICA_BEHIND';
 
-/** Release 1d97a457 does not know `causality.seen`. */
+/** Release 0.1.0 does not know `causality.seen`. */
 export const isSeenUnknown = ({ code, message }: RequestError): boolean =>
   code === 'BAD_USER_INPUT' && message.endsWith('Unrecognized key: "seen"');
 

@@ -45,7 +45,7 @@ export interface SyncState {
   readonly left: readonly string[];
   readonly whole: Whole;
   readonly manifest: HashedManifest | undefined;
-  /** Whether this connection leads to release 0697735b, which knows no modes. */
+  /** Whether this connection leads to release 0.2.0, which knows no modes. */
   readonly isFormerServer: boolean;
   /** V9. How often in a row a replica has lacked the device's version. */
   readonly timesBehind: number;

@@ -192,7 +192,7 @@ export function refused(state: SyncState, error: RequestError): SyncState {
   return reopened({ ...state, isFormerServer: false }, { kind: 'refused', error });
 }
 
-/** Release 0697735b has one subscription and one token for all scopes. Pieces that no such token covers are dropped. */
+/** Release 0.2.0 has one subscription and one token for all scopes. Pieces that no such token covers are dropped. */
 function withOneToken(state: SyncState): SyncState {
   const { whole } = state;
   const next = moved(state, ({ lane }) => lane !== 'dormant', 'main');

@@ -11,7 +11,7 @@ interface Body<Row> {
 
 export interface RowWrite<Row> extends OutboxWrite {
   readonly request: WriteRequest<Body<Row>>;
-  /** Missing in writes of release 2786244, whose time says what they replace. */
+  /** Missing in writes of preview 2, whose time says what they replace. */
   readonly basis?: Basis | undefined;
   /** The `where` of its collection, as JSON. */
   readonly where?: string | undefined;

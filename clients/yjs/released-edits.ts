@@ -1,4 +1,4 @@
-/** Reads the edits that release 1d97a457 has stored beside the texts of a collection. */
+/** Reads the edits that release 0.1.0 has stored beside the texts of a collection. */
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import type { WriteStore } from '../outbox/write-store.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';

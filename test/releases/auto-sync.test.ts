@@ -1,4 +1,4 @@
-/** The scopes of `autoSync`, between release 0697735b and today's client and server. */
+/** The scopes of `autoSync`, between release 0.2.0 and today's client and server. */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import * as language from '../../definitions/language.ts';
 import { openWorld } from '../world/present.ts';

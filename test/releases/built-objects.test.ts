@@ -24,13 +24,13 @@ async function eraseNote({ count, erase }: Tools): Promise<number> {
   return count('notes');
 }
 
-it('A handler takes the tools that a test built for 1d97a457', async () => {
+it('A handler takes the tools that a test built for 0.1.0', async () => {
   const removeNote = (tools: Tools) => tools.transaction(({ remove }) => remove('notes', 'a'));
 
   expect(await removeNote(of1d97a457)).toBe(true);
 });
 
-it('A handler calls the tools of 0697735b without a check', async () => {
+it('A handler calls the tools of 0.2.0 without a check', async () => {
   const erased: string[] = [];
   const tools: Tools = { ...of1d97a457, count: async () => 2, erase: async (_, id) => void erased.push(id) };
 
@@ -50,7 +50,7 @@ it('A schedule takes handlers with the exported type, with a type of their own, 
   });
 });
 
-it('A view, a writer and a replica need only the members of 2786244', () => {
+it('A view, a writer and a replica need only the members of preview 2', () => {
   type OfWriter = 'stored' | 'upsert' | 'update' | 'remove' | 'evict';
   type OfState = 'id' | 'status' | 'counters' | 'watchStatus' | 'ready' | 'token' | 'waitFor' | 'close';
   type OfRequests = 'read' | 'begin' | 'beginOnce' | 'commit' | 'writesBy' | 'changes' | 'transactions';
@@ -67,7 +67,7 @@ it('A program reads their later members without a check', () => {
   expectTypeOf<ReturnType<View['changedIds']>>().toEqualTypeOf<Iterable<string>>();
 });
 
-it('An embedded server that a test built for 2786244 needs no drain', () => {
+it('An embedded server that a test built for preview 2 needs no drain', () => {
   expectTypeOf<Omit<EmbeddedTideline, 'drain'>>().toExtend<EmbeddedTideline>();
   expectTypeOf<EmbeddedTideline['drain']>().toExtend<() => Promise<void>>();
 });

@@ -1,4 +1,4 @@
-/** A site begins to take cookies while a tab still runs the client of release 0697735b. */
+/** A site begins to take cookies while a tab still runs the client of release 0.2.0. */
 import { expect, it } from 'vitest';
 import { asAdmin, openApp } from '../together/cookies/app.ts';
 import { addNote, listNotes, textsIn } from '../together/cookies/operations.ts';

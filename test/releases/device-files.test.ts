@@ -1,4 +1,4 @@
-/** The files of a device, between release 0697735b and today's client and server. */
+/** The files of a device, between release 0.2.0 and today's client and server. */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Client } from '../../clients/client/api/types.ts';
 import * as language from '../../definitions/language.ts';

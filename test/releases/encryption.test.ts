@@ -1,4 +1,4 @@
-/** An app turns encryption on, on a device that release 0697735b or today's plain client has used. */
+/** An app turns encryption on, on a device that release 0.2.0 or today's plain client has used. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Client } from '../../clients/client/api/types.ts';
 import type { StorageKey } from '../../clients/encryption/encryption.ts';

@@ -1,4 +1,4 @@
-/** Release 0697735b records no guarded fields, and tells its rules only in words. */
+/** Release 0.2.0 records no guarded fields, and tells its rules only in words. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';

@@ -1,4 +1,4 @@
-/** The client of release 0697735b meets counters by key, and removals of keys. */
+/** The client of release 0.2.0 meets counters by key, and removals of keys. */
 import { expect, it } from 'vitest';
 import { openShop, reading, selection, shopWith } from '../device/maps/shop.ts';
 import { World } from '../world/world.ts';

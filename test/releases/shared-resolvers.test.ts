@@ -1,4 +1,4 @@
-/** Shared resolvers beside the server and the client of release 0697735b. */
+/** Shared resolvers beside the server and the client of release 0.2.0. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { everything, openChat } from '../device/chat/site.ts';
 import { World } from '../world/world.ts';

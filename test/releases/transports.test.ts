@@ -1,4 +1,4 @@
-/** Today's client on bad networks, at servers of release 0697735b, which have neither pieces nor tunnels. */
+/** Today's client on bad networks, at servers of release 0.2.0, which have neither pieces nor tunnels. */
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import { openWorld } from '../world/present.ts';
 import { World } from '../world/world.ts';

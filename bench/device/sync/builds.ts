@@ -4,9 +4,10 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unpackRelease } from '../../../test/releases/running.ts';
 import { root } from '../../app/tideline.ts';
+import { revisionOf } from '../../releases.ts';
 import { serveBundle } from '../bundle.ts';
 
-export const release = '0697735b';
+export const release = '0.2.0';
 export const definitionsFile = 'bench/device/sync/collections.ts';
 const pageFile = 'test/clients/device/bench/sync-page.ts';
 const copiedFiles = ['bench/device/collections.ts', definitionsFile, pageFile];
@@ -18,7 +19,7 @@ export interface Build extends AsyncDisposable {
 
 export async function openBuild(name: 'client' | 'release'): Promise<Build> {
   const isRelease = name === 'release';
-  const folder = isRelease ? await unpackRelease(release) : root;
+  const folder = isRelease ? await unpackRelease(revisionOf(release)) : root;
   if (isRelease) for (const file of copiedFiles) await cp(join(root, file), join(folder, file));
   execFileSync(process.execPath, ['scripts/build.js'], { cwd: folder });
   const bundle = await serveBundle(join(folder, pageFile));

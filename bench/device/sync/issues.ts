@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { Random } from '../../../test/simulation/random.ts';
 import { root } from '../../app/tideline.ts';
+import { revisionOf } from '../../releases.ts';
 import type { Issue } from '../lists.ts';
 import { release } from './builds.ts';
 
@@ -21,7 +22,9 @@ export const gzippedBytes = (rows: readonly object[]): number => gzipSync(JSON.s
 
 /** A Markov chain over the prose of the release's guide: each word is followed by a word that follows it there. */
 function writerOf(random: Random): (length: number) => string {
-  const prose = execFileSync('git', ['grep', '-h', '^[A-Z][a-z]* ', release, '--', 'docs/guide'], { cwd: root });
+  const prose = execFileSync('git', ['grep', '-h', '^[A-Z][a-z]* ', revisionOf(release), '--', 'docs/guide'], {
+    cwd: root,
+  });
   const words = String(prose)
     .split(/\s+/)
     .filter((word) => /^[a-z]+[.,]?$/i.test(word));

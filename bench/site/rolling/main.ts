@@ -21,7 +21,7 @@ const { values: options } = parseArgs({
   },
 });
 const load = { subscribers: Number(options.subscribers), rate: Number(options.rate) };
-const release = '2786244';
+const release = 'preview-2';
 const counted = (count: number) => count.toLocaleString('en-US');
 
 /** @param times in milliseconds, rising */

@@ -46,7 +46,7 @@ interface ColumnOptions {
   readonly holdsText: boolean;
   /** Whether the user says that it holds numbers or booleans. */
   readonly holdsValues: boolean;
-  /** Whether the import may be a job of release 1d97a457, which guessed other kinds than its successor. */
+  /** Whether the import may be a job of release 0.1.0, which guessed other kinds than its successor. */
   readonly mayBeOlderJob: boolean;
   readonly usualMarks: readonly DecimalMark[];
 }

@@ -65,7 +65,7 @@ function withColumns(table: Table, reading: Reading): ColumnTable {
   const id = reading.idField === undefined ? undefined : named('--id', reading.idField, plain);
   const texts = new Set(reading.text?.map((name) => named('--text', name)));
   const values = new Set(reading.values?.map((name) => named('--values', name)));
-  // Release 1d97a457 read no workbook, and had no --text.
+  // Release 0.1.0 read no workbook, and had no --text.
   const mayBeOlderJob = reading.isUnattended === true && table.dialect !== undefined && reading.text === undefined;
   const columns = headings.map((heading) => {
     if (heading === undefined) return undefined;

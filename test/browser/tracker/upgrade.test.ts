@@ -1,5 +1,5 @@
 /**
- * The fixture has a site and a Chromium profile as the tracker of release 1d97a457 left them. Offline, Ann added an
+ * The fixture has a site and a Chromium profile as the tracker of release 0.1.0 left them. Offline, Ann added an
  * issue and commented on it, changed the title and description of #1, and the title and labels of #2, which is deleted.
  */
 import { rm } from 'node:fs/promises';

@@ -66,8 +66,8 @@ it.each(adapters)('%s loses no increment', async (_, open) => {
 });
 
 it.each([
-  { app: 'of release 0697735b', field: 'stock', holding: (count: number) => ({ tea: count }) },
-  { app: 'of release 0697735b', field: 'bins', holding: (count: number) => ({ top: { items: count } }) },
+  { app: 'of release 0.2.0', field: 'stock', holding: (count: number) => ({ tea: count }) },
+  { app: 'of release 0.2.0', field: 'bins', holding: (count: number) => ({ top: { items: count } }) },
   { app: 'whose schema lacks the mark', field: 'tags', holding: (count: number) => ({ tea: count }) },
 ])('an RxDB app $app undoes no increment in $field, and is handed its edit', async ({ field, holding }) => {
   await using site = await world.openSite({ collections });
@@ -99,7 +99,7 @@ it.each([
   ]);
 });
 
-it('an RxDB app of release 0697735b writes all else of such a document', async () => {
+it('an RxDB app of release 0.2.0 writes all else of such a document', async () => {
   await using site = await world.openSite({ collections });
   const server = site.at(0);
   await using app = await openRxDb(server, { token: undefined }, released);

@@ -1,4 +1,4 @@
-/** What the adapters make of the answers of release 2786244, which may run beside newer replicas. */
+/** What the adapters make of the answers of preview 2, which may run beside newer replicas. */
 import { expect, it } from 'vitest';
 import { failureOf } from '../../../clients/connection/http.ts';
 

@@ -244,7 +244,7 @@ it('S46: after a forced hand-over both documents with a value stay, can be edite
 });
 
 it('S23: sites that do not both know deciders link, and each gives numbers by itself', async () => {
-  // The handshake of the release 1d97a457 lacks only these headers.
+  // The handshake of the release 0.1.0 lacks only these headers.
   await using shop = await openShop('past', { to: [withoutHeaders(hub, decidesHeader, erasesHeader)] });
   shop.line.cut();
 

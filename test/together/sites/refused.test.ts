@@ -42,7 +42,7 @@ async function commit({ tideline: { replica } }: FirstReplica, write: (writer: D
   transaction.close();
 }
 
-/** Stores a record as release 1d97a457 does. All have the same times. */
+/** Stores a record as release 0.1.0 does. All have the same times. */
 function storeReleased(hub: FirstReplica, spoke: string, number: number, writes: readonly object[] | null) {
   const times = { writtenAt: Date.UTC(2026, 0), refusedAt: Date.UTC(2026, 0) };
   const fields = {
@@ -101,7 +101,7 @@ it('S50: gives both sites what a member had written, and keeps what was written 
   expect(await hub.ann.history('sale')).toMatchObject([[expect.any(String), 'ann', expect.any(String)]]);
 });
 
-it('S50: applies the records of release 1d97a457 in their order, and each once, at two replicas at a time', async () => {
+it('S50: applies the records of release 0.1.0 in their order, and each once, at two replicas at a time', async () => {
   const hub = await openHeadOffice({ replicas: 2 });
   const longKey = 'k'.repeat(documentLimits.keypathCharacters + 1);
   await storeReleased(

@@ -193,7 +193,7 @@ describe.each(openers)('A24: an offline removal with %s', (_, open) => {
   it('reaches a server that does not know `seen`', async () => {
     const { tab, issues } = await begin();
     const { fetch } = globalThis;
-    // The server answers an unknown member as release 1d97a457 answers this one.
+    // The server answers an unknown member as release 0.1.0 answers this one.
     const former = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
       const answer = await fetch(url, { ...init, body: String(init?.body).replace('"seen":', '"unheard":') });
       return new Response((await answer.text()).replace('unheard', 'seen'), answer);

@@ -1,4 +1,4 @@
-/** The server erases the file of a refused write although the device never asks, as with a client of 0697735b. */
+/** The server erases the file of a refused write although the device never asks, as with a client of 0.2.0. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openBoard, setJob, sync } from './board.ts';
 

@@ -56,7 +56,7 @@ export async function openClinic({ hasHistory = true } = {}) {
     basedOn,
     post,
     bob: site.user('bob'),
-    /** Makes a mutation as release 0697735b queues it. @returns a function that sends it */
+    /** Makes a mutation as release 0.2.0 queues it. @returns a function that sends it */
     queueAsReleased(field: string, more: object = {}) {
       const causality = { basedOn, collections: names, client: 'phone', writtenAt: site.clock.now().getTime() - 1 };
       return () =>
