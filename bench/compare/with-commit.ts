@@ -54,16 +54,16 @@ async function measurePair(compiled: Compiled, baseline: Baseline, rounds: numbe
 /** @returns the results and their method, as lines of Markdown */
 export async function compareWithCommit(compiled: Compiled, revision: string, repetitions: Repetitions) {
   using baseline = new Baseline(revision);
-  const { commit } = baseline;
+  const { name } = baseline;
   const { pairs, rounds } = repetitions;
   const measured: Measured = new Map([mutation, page, fanOut].map((work) => [work, []]));
   for (let pair = 0; pair < pairs; pair += 1) await measurePair(compiled, baseline, rounds, measured);
   return [
     `A signed-in member works on the ${tasks.toLocaleString('en-US')} tasks of a project, under a rule that follows the`,
-    `reference to the project. The server uses Redis. The table compares it with commit ${commit}.`,
+    `reference to the project. The server uses Redis. The table compares it with ${name}.`,
     '',
     markdownTable([
-      ['processor time of the server (microseconds)', 'this commit', commit, 'ratio', 'ratios of the pairs'],
+      ['processor time of the server (microseconds)', 'this commit', name, 'ratio', 'ratios of the pairs'],
       ...Array.from(measured, ([work, byPair]) => rowOfPairs(work, byPair)),
     ]),
     '',
