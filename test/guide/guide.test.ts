@@ -37,7 +37,7 @@ const isRunHere = (block: Block): boolean =>
 /** Blocks with these tags import other files: see test/clients/typed.test.ts and test/guide/testing.test.ts. */
 const isTypeScript = ({ language, tag }: Block): boolean => language === 'ts' && !/^(generated|test)$/.test(tag);
 
-const offlineParts: ReadonlySet<string> = new Set(['Start', 'Build', 'Offline']);
+const offlineParts: ReadonlySet<string> = new Set(['Start', 'Build', 'Offline', 'Recipes']);
 const partsForApps: ReadonlySet<string> = new Set([...offlineParts, 'Clients', 'Coming from']);
 
 describe.each(guidePages)('%s', (page) => {
