@@ -31,8 +31,11 @@ import { nodesIn } from './syntax-nodes.ts';
 import { typeNameByPage } from './type-names.ts';
 
 export interface SelectedField {
-  /** Whether the server's schema may forbid null. For a field that is left to the server, `type` does not tell. */
-  readonly isNonNull: boolean;
+  /**
+   * Whether the server's schema forbids null; undefined if the device cannot know. For a field that is left to the
+   * server, `type` does not tell.
+   */
+  readonly isNonNull: boolean | undefined;
   readonly key: string;
   readonly name: string;
   readonly type: GraphQLOutputType;
@@ -87,12 +90,13 @@ export function planOf(
   return new Plan(schema, root, operation.selectionSet, scope, foreign);
 }
 
-/** The manifest does not list the root fields that only the server has, so any of them may be non-null. */
-function mayBeNonNull(type: GraphQLObjectType, name: string): boolean {
+/** The manifest does not list the root fields that only the server has, so their types are unknown. */
+function forbidsNull(type: GraphQLObjectType, name: string): boolean | undefined {
   const { nonNull } = type.extensions;
   if (Array.isArray(nonNull) && nonNull.includes(name)) return true;
   const field = type.getFields()[name];
-  return field === undefined ? type.name === 'Query' : isNonNullType(field.type);
+  if (field !== undefined) return isNonNullType(field.type);
+  return type.name === 'Query' ? undefined : false;
 }
 
 /**
@@ -209,7 +213,7 @@ export class Plan {
       const [node] = fieldNodes;
       const name = node.name.value;
       const info = { fieldNodes, fragments, variableValues };
-      const isNonNull = mayBeNonNull(type, name);
+      const isNonNull = forbidsNull(type, name);
       try {
         return { key, name, info, isNonNull, ...this.#bound(type, node) };
       } catch (error) {

@@ -18,6 +18,7 @@ import {
   attachment,
   collection,
   defineCollections,
+  int,
   reference,
   string,
 } from '../../../../definitions/language.ts';
@@ -106,7 +107,7 @@ it('says of each value that the device lacks whether its field is non-null', asy
   await upsert(server, 'people', { _id: 'ann' });
   await upsert(server, 'topics', { _id: 't1', editor: 'ann' });
   const device = await World.present.openDevice({ name: 'visitor', server });
-  const { client } = device.openTab({ sync: [{ collection: 'topics' }], resolvers: {} });
+  const { client } = device.openTab({ sync: [{ collection: 'topics' }], resolvers: {}, strictNonNull: true });
   await settled();
   device.goOffline();
 
@@ -199,6 +200,26 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     await goOffline();
 
     expect(await appOn(tab).ask(listOf('loud'))).toBe('10 9');
+  });
+
+  it('by default, shows the rows beside a nullable root field that only the server has', async () => {
+    const collections = defineCollections(
+      { topics: collection('Topic', { rank: int() }, { access: { read: anyone } }) },
+      {
+        extend(builder) {
+          builder.queryField('motto', (t) => t.string({ nullable: true, resolve: () => 'motto' }));
+        },
+      },
+    );
+    const server = (await World.present.openSite({ collections, settings: { ADMIN_SECRET: adminSecret } })).at(0);
+    await upsert(server, 'topics', { rank: 1 });
+    const device = await World.present.openDevice({ name: 'visitor', server });
+    const tab = device.openTab({ sync: [{ collection: 'topics' }], autoSync: true });
+    await settled();
+    device.goOffline();
+    await settled();
+
+    expect(await appOn(tab).ask('{ motto topics { nodes { id rank } } }')).toBe('1');
   });
 
   it.each(['cache-first', 'cache-and-network', 'network-only', 'no-cache'] as const)(
