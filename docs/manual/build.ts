@@ -1,11 +1,12 @@
 /** `npm run build:manual`: builds the website of the manual into docs/manual/dist, without a network. */
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { build } from 'vitepress';
 import { commandsPage } from './commands.ts';
 import { writeExports } from './exports.ts';
+import { frontPageOf } from './front-page.ts';
 import { checkLinks } from './links.ts';
-import { writtenPages } from './pages.ts';
+import { contents, root, writtenPages } from './pages.ts';
 import { appSchemaPage, genericSchemaPage } from './schema.ts';
 
 const pagesFolder = join(import.meta.dirname, 'dist-pages');
@@ -22,8 +23,9 @@ const generatedContents = `
 `;
 
 async function writePages(): Promise<void> {
-  const files = writtenPages();
-  files.set('index.md', `${files.get('index.md')}${generatedContents}`);
+  const files = writtenPages(frontPageOf(await readFile(join(root, 'README.md'), 'utf8')));
+  files.set(contents, `${files.get(contents)}${generatedContents}`);
+  files.set('public/logo.svg', await readFile(join(root, 'console/src/app/logo.svg')));
   files.set('reference/schema.md', appSchemaPage());
   files.set('reference/generic-schema.md', genericSchemaPage());
   files.set('reference/commands.md', commandsPage());

@@ -11,14 +11,13 @@ export class BrokenLinkError extends Error {
 
 export const root = join(import.meta.dirname, '../..');
 
-const contents = 'docs/README.md';
-const picture = /\.(png|svg)$/;
+export const contents = 'docs/README.md';
+const picture = /\.(png|svg|gif)$/;
 /** Code has no links and no comments, so the pattern passes over it first. */
 const codeCommentOrLink = /^( *)```[\s\S]*?^\1```$|`[^`\n]+`|<!--[\s\S]*?-->\n?|\]\((?![a-z]+:)([^)#\s]+)/gm;
 
 /** Pages keep their paths, so a path in an error message is also an address of the website. */
 function websitePath(path: string): string {
-  if (path === contents) return 'index.md';
   return path.endsWith('.md') || picture.test(path) ? path : `${path.replaceAll('.', '-')}.md`;
 }
 
@@ -31,8 +30,7 @@ function targetOf(page: string, link: string): string {
 }
 
 /** @param reach learns each file that the page links to @returns the page without comments, and with website paths */
-function convertPage(page: string, reach: (path: string) => void): string {
-  const text = readFileSync(join(root, page), 'utf8');
+function convertPage(page: string, text: string, reach: (path: string) => void): string {
   return text.replaceAll(codeCommentOrLink, (match, _indent, link?: string) => {
     if (link === undefined) return match.startsWith('<!--') ? '' : match;
     const target = targetOf(page, link);
@@ -49,14 +47,15 @@ function listingOf(path: string): string {
   return `---\nsearch: false\n---\n\n# ${path}\n\n\`\`\`\`${language}\n${text.trimEnd()}\n\`\`\`\`\n`;
 }
 
-/** @throws {BrokenLinkError} */
-export function writtenPages(): Files {
-  const files: Files = new Map();
+/** @param frontPage Markdown with links from the repository's root @throws {BrokenLinkError} */
+export function writtenPages(frontPage: string): Files {
   const reached = new Set([contents]);
+  const reach = (path: string): void => void reached.add(path);
+  const files: Files = new Map([['index.md', convertPage('README.md', frontPage, reach)]]);
   for (const path of reached) {
     const place = websitePath(path);
     if (picture.test(path)) files.set(place, readFileSync(join(root, path)));
-    else if (path.endsWith('.md')) files.set(place, convertPage(path, reached.add.bind(reached)));
+    else if (path.endsWith('.md')) files.set(place, convertPage(path, readFileSync(join(root, path), 'utf8'), reach));
     else files.set(place, listingOf(path));
   }
   return files;

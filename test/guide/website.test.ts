@@ -5,13 +5,15 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { searchWords } from '../../docs/manual/search-words.ts';
 import packageFile from '../../package.json' with { type: 'json' };
 import { type Browser, openBrowser } from '../browser/browser.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { root } from '../tidy/source-files.ts';
-import { partOfPage } from './pages.ts';
+import { blockOf, partOfPage } from './pages.ts';
+import { pagesByQuestion } from './questions.ts';
 
 const run = promisify(execFile);
 const manual = join(root, 'docs/manual');
@@ -50,10 +52,42 @@ afterAll(async () => {
 
 const textAt = async (path: string) => (await fetch(`${url}/${path}`)).text();
 
-it('the search leads from a symptom to its page', patient, async () => {
+async function searchFor(question: string): Promise<void> {
   await page.goto(url, { waitUntil: 'networkidle' });
+  // The box would otherwise open with the hits of the previous question.
+  await page.evaluate('sessionStorage.clear()');
   await page.getByRole('button', { name: 'Search' }).click();
-  await page.getByRole('searchbox').fill('device not syncing');
+  await page.getByRole('searchbox').fill(question);
+}
+
+it('the front page shows the sentence, the recording and the code, and leads to the first step', patient, async () => {
+  await page.goto(url, { waitUntil: 'networkidle' });
+  const recording = page.getByRole('img', { name: 'lose the network' });
+
+  expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(packageFile.description);
+  expect(await recording.evaluate((image) => Reflect.get(image, 'naturalWidth'))).toBeGreaterThan(1_000);
+  expect(await page.locator('pre').allTextContents()).toContain(blockOf('README.md', 'jsx').text.trimEnd());
+  await page.getByRole('link', { name: 'Get started' }).click();
+  await page.getByRole('heading', { level: 1, name: 'Install' }).waitFor();
+});
+
+it.each(Object.entries(pagesByQuestion))('the first hit for "%s" is in %s', patient, async (question, expected) => {
+  await searchFor(question);
+
+  const address = await page.getByRole('option').first().getByRole('link').first().getAttribute('href');
+  expect(address?.split('#')[0]).toBe(`/docs/${expected}.html`);
+});
+
+it('each guide has search words, and each entry of search words has a page', () => {
+  const withWords = Object.keys(searchWords).map((name) => `docs/${name}.md`);
+  const guides = [...partOfPage].filter(([, part]) => part !== 'Reference').map(([path]) => path);
+
+  expect(guides.filter((path) => !withWords.includes(path))).toEqual([]);
+  expect(withWords.filter((path) => !partOfPage.has(path))).toEqual([]);
+});
+
+it('the search leads from a symptom to its page', patient, async () => {
+  await searchFor('device not syncing');
   await page.getByRole('option').first().getByText('Why is my').waitFor();
   await page.keyboard.press('Enter');
 
@@ -64,7 +98,12 @@ it('the search leads from a symptom to its page', patient, async () => {
 it('each page fits a phone, without an error or a request to another host', patient, async () => {
   await page.setViewportSize({ width: 375, height: 700 });
   const tooWide = [];
-  for (const path of [...partOfPage.keys(), 'reference/schema.md', 'reference/exports/tideline/client.md']) {
+  for (const path of [
+    'index.md',
+    ...partOfPage.keys(),
+    'reference/schema.md',
+    'reference/exports/tideline/client.md',
+  ]) {
     const response = await page.goto(`${url}/${path.replace(/\.md$/, '.html')}`);
     expect(response?.status(), path).toBe(200);
     if (await page.evaluate('document.documentElement.scrollWidth > innerWidth')) tooWide.push(path);

@@ -4,13 +4,14 @@ import { slug } from 'github-slugger';
 import { type DefaultTheme, defineConfig, type MarkdownRenderer } from 'vitepress';
 import llms from 'vitepress-plugin-llms';
 import packageFile from '../../../package.json' with { type: 'json' };
+import { searchOptionsFor } from '../search.ts';
 
 /** Each part of the list of contents becomes a group. */
 function sidebarOf(contents: string): DefaultTheme.SidebarItem[] {
   const [, ...parts] = contents.split(/^## /m);
   return parts.map((part, index) => ({
     text: part.slice(0, part.indexOf('\n')),
-    collapsed: index > 2,
+    collapsed: index > 3,
     items: [...part.matchAll(/^- \[(.+?)\]\((.+?)\.md\)/gm)].map(([, text, link]) => ({ text, link })),
   }));
 }
@@ -23,6 +24,9 @@ function keepBracesAsText({ renderer }: MarkdownRenderer): void {
   }
 }
 
+const sidebar = sidebarOf(readFileSync(new URL('../dist-pages/docs/README.md', import.meta.url), 'utf8'));
+const parts = sidebar.map(({ text = '', items = [] }) => ({ name: text, pages: items.map(({ link = '' }) => link) }));
+
 export default defineConfig({
   title: 'Tideline',
   description: packageFile.description,
@@ -30,7 +34,7 @@ export default defineConfig({
   outDir: 'dist',
   cacheDir: 'node_modules/.cache',
   ignoreDeadLinks: [/^https?:\/\/(localhost|127\.0\.0\.1)/],
-  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  head: [['link', { rel: 'icon', href: '/logo.svg' }]],
   // The same Markdown is read on GitHub, so it has GitHub's anchors and none of VitePress's syntax.
   markdown: {
     attrs: { disable: true },
@@ -39,22 +43,18 @@ export default defineConfig({
     languageAlias: { caddy: 'nginx', acl: 'shellscript' },
   },
   themeConfig: {
+    logo: { src: '/logo.svg', alt: '' },
     nav: [
       { text: 'Start', link: '/docs/guide/install' },
+      { text: 'All pages', link: '/docs/README' },
       { text: 'Exports', link: '/reference/exports/' },
       { text: packageFile.version, link: '/docs/guide/upgrades' },
     ],
     outline: [2, 3],
-    sidebar: sidebarOf(readFileSync(new URL('../dist-pages/index.md', import.meta.url), 'utf8')),
+    sidebar,
     search: {
       provider: 'local',
-      options: {
-        detailedView: true,
-        miniSearch: {
-          // A written page answers more questions than a generated one.
-          searchOptions: { combineWith: 'AND', boostDocument: (id: string) => (id.startsWith('/docs/') ? 1 : 0.2) },
-        },
-      },
+      options: { detailedView: true, miniSearch: searchOptionsFor(parts) },
     },
   },
   vite: {
