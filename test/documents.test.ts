@@ -112,6 +112,6 @@ it('every section that a comment refers to exists', () => {
 it('CONTRIBUTING.md names only files that exist in its commands', () => {
   const commands = [...read('CONTRIBUTING.md').matchAll(/`((?:npx|node|npm|[A-Z_]+=\S+ )[^`]*)`/g)];
   const named = commands.flatMap(([, command = '']) => command.match(/\b(?:test|scripts)\/[\w/.-]+/g) ?? []);
-  expect(named).toContain('scripts/start.js');
+  expect(named).toContain('scripts/cli.js');
   expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });
