@@ -19,6 +19,14 @@ const env = {
 const settings = { PUBLIC_URL: url, BETTER_AUTH_SECRET: 'a3f1c9e07b5d48629f0e1d2c3b4a5968' };
 const cli = 'node_modules/tideline/dist/cli/main.js';
 const withTypes = ['--import', join(root, 'node_modules/tsx/dist/loader.mjs')];
+/** The page says only what to pass to `createTideline`. */
+const embedded = `import { createServer } from 'node:http';
+  import { createTideline } from 'tideline/server';
+  import collections from './collections.ts';
+  import config from './tideline.config.ts';
+
+  const tideline = await createTideline({ ...config, collections, env: process.env });
+  createServer(tideline.handler).listen(${port}, '127.0.0.1');`;
 let app: App;
 
 beforeAll(async () => {
@@ -27,8 +35,9 @@ beforeAll(async () => {
   const files = blocksOf('docs/guide/better-auth.md').filter(({ testNote }) => testNote === undefined);
   for (const { text } of files) {
     const name = text.slice('// '.length, text.indexOf('\n'));
-    await writeFile(join(app.path, name), text.replace('4000', String(port)));
+    await writeFile(join(app.path, name), text);
   }
+  await writeFile(join(app.path, 'server.ts'), embedded);
   const { tarball } = await installed();
   await npmInstall(app.path, tarball, `better-auth@${libraries.dependencies['better-auth']}`);
 }, installMilliseconds);

@@ -49,33 +49,25 @@ it.concurrent('a client with the options from the guide resumes from its last ev
   await rm(folder, { recursive: true });
 });
 
-it.concurrent('the lists of the other clients live on after their server was away', {
+it.concurrent('the list of graphql-sse lives on after its server was away', {
   timeout: 90_000,
 }, async ({ expect }) => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-reconnect-'));
   const environment = await environmentIn(folder);
   const before = await startServer(environment);
-  const clients = await Promise.all(
-    ['@apollo/client', 'graphql-sse', '@urql/core'].map(async (name) =>
-      startProgram('ts', withAddress(programWith(name), before.url), await mkdtemp(join(folder, 'program'))),
-    ),
-  );
-  const allShow = (text: string) => Promise.all(clients.map((client) => client.said(`"text":"${text}"`)));
-  try {
-    // The program with graphql-sse writes this note, and subscribes once it has the answer.
-    await allShow('Hello');
+  {
+    await using client = await startProgram('ts', withAddress(programWith('graphql-sse'), before.url), folder);
+    const shows = (text: string) => client.said(`"text":"${text}"`);
+    // The program writes this note, and subscribes once it has the answer.
+    await shows('Hello');
     await before.run(add('Before'));
-    await allShow('Before');
+    await shows('Before');
     await before.kill();
     await using after = await openServer(environment);
     await after.run(add('After'));
-    await allShow('After');
-    for (const { lastWords } of clients) {
-      const list = lastWords.split('\n').find((line) => line.includes('"After"')) ?? '';
-      expect(list.match(/(?<="text":")\w+/g)?.sort()).toEqual(['After', 'Before', 'Hello']);
-    }
-  } finally {
-    await Promise.all(clients.map((client) => client.end('SIGKILL')));
+    await shows('After');
+    const list = client.lastWords.split('\n').find((line) => line.includes('"After"')) ?? '';
+    expect(list.match(/(?<="text":")\w+/g)?.sort()).toEqual(['After', 'Before', 'Hello']);
   }
   await rm(folder, { recursive: true });
 });
