@@ -27,16 +27,19 @@ export const guidePages: readonly string[] = [
 
 export const readPage = (page: string): string => readFileSync(join(root, page), 'utf8');
 
-/** The part of the manual, such as Build, under which docs/README.md lists each page. */
-export const partOfPage: ReadonlyMap<string, string> = new Map(
-  readPage('docs/README.md')
-    .split(/^## /m)
-    .slice(1)
-    .flatMap((section) => {
-      const [part = ''] = section.split('\n', 1);
-      return [...section.matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(([, link = '']) => [posix.join('docs', link), part]);
-    }),
-);
+/** @returns the part of the manual, such as Build, under which its contents list each page */
+export const partsIn = (contents: string): ReadonlyMap<string, string> =>
+  new Map(
+    contents
+      .split(/^## /m)
+      .slice(1)
+      .flatMap((section) => {
+        const [part = ''] = section.split('\n', 1);
+        return [...section.matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(([, link = '']) => [posix.join('docs', link), part]);
+      }),
+  );
+
+export const partOfPage = partsIn(readPage('docs/README.md'));
 
 export const admin = 'the admin';
 export const visitor = 'a visitor';
@@ -48,8 +51,10 @@ export const senderOf = ({ language, text }: Block): string | undefined =>
 const fence = /^( *)```(\w*) *([\w-]*)\n([\s\S]*?)^\1```$/gm;
 
 /** @returns the blocks of a page in order; those in list items lose the indentation of their fence */
-export function blocksOf(page: string): readonly Block[] {
-  const text = readPage(page);
+export const blocksOf = (page: string): readonly Block[] => blocksIn(page, readPage(page));
+
+/** Like `blocksOf`, for the text that a page had in a release. */
+export function blocksIn(page: string, text: string): readonly Block[] {
   return [...text.matchAll(fence)].map(({ index, 1: indent = '', 2: language = '', 3: tag = '', 4: body = '' }) => ({
     page,
     line: text.slice(0, index).split('\n').length,
