@@ -39,7 +39,7 @@ export const searchWords: Readonly<Record<string, string>> = {
   'guide/testing': 'unit tests vitest jest mock',
 
   'clients/client':
-    'offline mode support offline-first PWA service worker IndexedDB local cache multiple tabs logout enablePersistence persistence clear',
+    'offline mode support offline-first work offline PWA service worker IndexedDB local cache multiple tabs logout enablePersistence persistence clear',
   'clients/auto-sync': 'autoSync partial sync subset preload prefetch download data',
   'clients/forms': 'optimistic updates UI pending unsent rejected mutation error handling autosave form show changes',
   'clients/conflicts': 'conflict resolution resolve merge concurrent edits two users same time CRDT last write wins',
@@ -51,7 +51,7 @@ export const searchWords: Readonly<Record<string, string>> = {
   'clients/inspect':
     'troubleshooting debug sync problem stuck not working updating devtools lost missing disappears reload',
 
-  'guide/social-sign-in': 'social OAuth OAuth2 SSO single sign-on Apple Microsoft Facebook login provider',
+  'guide/social-sign-in': 'social OAuth OAuth2 SSO single sign-on Apple Microsoft Facebook provider',
   'guide/infinite-scroll': 'load more endless fetchMore lazy next page',
   'guide/seed-data': 'fixtures sample demo initial populate wipe clear database',
   'guide/reorder': 'sortable manual order position rank kanban move fractional index',
@@ -78,7 +78,7 @@ export const searchWords: Readonly<Record<string, string>> = {
 
   'guide/deploy': 'production Docker Compose container self-host VPS HTTPS SSL domain go live',
   'guide/one-server': 'custom HTTP endpoint route static files serve frontend incoming Stripe',
-  'guide/proxies': 'reverse proxy nginx Caddy load balancer Cloudflare',
+  'guide/proxies': 'reverse proxy nginx Caddy load balancer Cloudflare websocket disconnects',
   'guide/console': 'admin UI panel dashboard browse view data GUI studio',
   'guide/monitoring': 'logging logs health check observability Prometheus Grafana OpenTelemetry',
   'guide/backup': 'dump disaster',

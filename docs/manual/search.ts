@@ -7,7 +7,10 @@
 import type { DefaultTheme } from 'vitepress';
 import { searchWords } from './search-words.ts';
 
-type SearchOptions = NonNullable<DefaultTheme.LocalSearchOptions['miniSearch']>;
+/** VitePress passes all options on to MiniSearch, but its type leaves out the lists of fields. */
+type SearchOptions = NonNullable<DefaultTheme.LocalSearchOptions['miniSearch']> & {
+  readonly options: { readonly fields: readonly string[]; readonly storeFields: readonly string[] };
+};
 
 /** What VitePress knows of a section. Its id is its address, such as `/docs/guide/files.html#upload-a-file`. */
 interface Section {
