@@ -75,6 +75,7 @@ export const searchOptionsFor = (parts: readonly Part[]): SearchOptions => ({
     // The default ranks short sections first, which would punish a page for having many search words.
     bm25: { k: 1.2, b: 0.3, d: 0.5 },
     boostDocument: (_id, _term, stored) => Number(stored?.weight),
+    weights: { prefix: 0.15, fuzzy: 0.3 },
     // Only the last word may be unfinished, and a short word with one typo is usually another word.
     prefix: (_term, index, terms) => index === terms.length - 1,
     fuzzy: (term) => (term.length > 4 ? 0.2 : false),
