@@ -3,7 +3,8 @@
  *
  * W31. An edit is based on the newest state that the copy has stored. But where the server's value is stored under an
  * unsent edit, the user does not see it: that place keeps its token until it shows the server's value again.
- * W32. Edits that share a place are joined, with the older token and the later time. Others are sent one by one.
+ * W32. Edits that share a place are joined, with the older token and the later time. Others are sent one by one,
+ * unless they were made at about the same moment and have the same token.
  */
 
 import { deepEqual } from 'rxdb';
