@@ -19,13 +19,13 @@ export async function recipeFolder(files: Readonly<Record<string, string>>): Pro
 }
 
 const mounting = (component: string, url: string) => `
-  import { ApolloProvider } from '@apollo/client/react';
-  import React from 'react';
-  import { createRoot } from 'react-dom/client';
   import { createApolloClient } from 'tideline/apollo';
   import { createClient, indexedDbStorage } from 'tideline/client';
   import * as recipe from './recipe.jsx';
 
+  const React = require('react');
+  const { ApolloProvider } = require('@apollo/client/react');
+  const { createRoot } = require('react-dom/client');
   const device = createClient({ url: '${url}', storage: indexedDbStorage('app'), autoSync: true, waitFor: 'server' });
   Object.assign(globalThis, { React, device, recipe });
   createRoot(document.querySelector('main')).render(
