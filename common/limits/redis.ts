@@ -11,7 +11,7 @@ export const redisLimits = {
   /** The interval of pings to Redis, and the silence after which a connection counts as lost. */
   redisProbeMilliseconds: 250,
   redisSilenceMilliseconds: 1_250,
-  /** The longest interval of reconnects to Redis: the delay with which a replica notices that Redis is back. */
+  /** The longest pause between two attempts to reconnect. It is short, so that a replica soon notices Redis again. */
   redisRetryMilliseconds: 500,
   /** Positions that one script trims from the log, as all clients wait for it. */
   trimmedPositions: 10_000,
