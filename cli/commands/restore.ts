@@ -58,7 +58,11 @@ export const command = new Command('restore')
       'Rights are those of the backup: repeat later removals of members, and endSessions for users and spokes',
     );
     console.log(`${gaps.length === 0 ? 'The site' : 'The rest of the site'} is restored: start the server`);
-    if (!hasSameDefinitions) console.error('COLLECTIONS: the definitions are others than at the time of the backup');
+    if (!hasSameDefinitions)
+      console.error(
+        'COLLECTIONS: your definitions have changed since this backup. ' +
+          'After the start, tideline check reports the documents that do not fit them',
+      );
   });
 
 function printErasures({ erased, notes }: LaterErasures): void {

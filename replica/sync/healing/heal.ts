@@ -122,7 +122,8 @@ class Healing {
         const { log, position } = this.#head;
         logger.warn(
           { closed: this.#prefix.head.log, over: over?.log, log, position },
-          'the log was rolled back: began another',
+          'the shared log lacked writes that this replica has, so it began a new log with its own data. ' +
+            'This is expected after a move to Redis. Otherwise Redis has lost data: see docs/guide/recovery.md',
         );
         await this.#leaveBucket(manifest, true);
         return 'healed';
