@@ -40,7 +40,7 @@ export interface Sharing {
 export interface ManifestObject {
   readonly fields: ByName<ManifestOutput>;
   readonly serverOnly?: readonly string[];
-  /** Those of `serverOnly` that are non-null. Released clients pass over it. */
+  /** The non-null fields that only the server has, also of `Query`. Released clients pass over it. */
   readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
   /** V81. A collection's type is no `Node`, because of its own `id`. Released clients pass over it. */

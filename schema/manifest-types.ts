@@ -66,6 +66,7 @@ export function manifestTypes(
     return {
       fields: seesGenerated ? fields : list.outputs(offered.filter(isCustomField)),
       ...(root !== 'subscription' && list.shared(all)),
+      ...(root === 'query' && list.nonNull(all.filter((field) => !offered.includes(field)))),
     };
   };
   return {
@@ -126,6 +127,12 @@ class TypeList {
       : [];
     if (shared.length === 0) return {};
     return { shared: byName(shared, (field) => ({ output: this.#output(field), ...sharingOf(field) })) };
+  }
+
+  /** A device that lacks the value of such a root field must report an error, and may not show null. */
+  nonNull(serverOnly: readonly Field[]): Pick<ManifestObject, 'nonNull'> {
+    // The name of a field could reveal a collection that the device must not learn of.
+    return nonNullOf(serverOnly.filter(({ type }) => !this.#isClosed(type)));
   }
 
   #output({ type, args, extensions }: Field): ManifestOutput {

@@ -30,7 +30,7 @@ export interface LocalRequest {
    * `ranges` fills only a list whose range overlaps one that the device has.
    */
   readonly partial?: boolean | 'lists' | 'ranges' | undefined;
-  /** Whether a hole is marked `nonNull` even if an unsent write has caused it, or its type is unknown. */
+  /** Whether a hole is marked `nonNull` even if an unsent write has caused it. */
   readonly strictNonNull?: boolean;
   /** Whether the answer lists the values that it has used. */
   readonly keepsValues?: boolean;

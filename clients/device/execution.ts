@@ -133,7 +133,7 @@ export class Execution {
 
   /** @returns what stands in for a field that the device cannot answer */
   protected missed({ isNonNull }: PlannedField, _parent: unknown, reason: NotSyncedError): unknown {
-    this.holes?.push({ path: [...this.path], within: this.#within, reason, isNonNull: isNonNull === true });
+    this.holes?.push({ path: [...this.path], within: this.#within, reason, isNonNull });
     return undefined;
   }
 

@@ -31,11 +31,8 @@ import { nodesIn } from './syntax-nodes.ts';
 import { typeNameByPage } from './type-names.ts';
 
 export interface SelectedField {
-  /**
-   * Whether the server's schema forbids null; undefined if the device cannot know. For a field that is left to the
-   * server, `type` does not tell.
-   */
-  readonly isNonNull: boolean | undefined;
+  /** Whether the server's schema forbids null. For a field that is left to the server, `type` does not tell. */
+  readonly isNonNull: boolean;
   readonly key: string;
   readonly name: string;
   readonly type: GraphQLOutputType;
@@ -90,13 +87,12 @@ export function planOf(
   return new Plan(schema, root, operation.selectionSet, scope, foreign);
 }
 
-/** The manifest does not list the root fields that only the server has, so their types are unknown. */
-function forbidsNull(type: GraphQLObjectType, name: string): boolean | undefined {
+/** Of the fields that only the server has, the manifest lists those that are non-null. */
+function forbidsNull(type: GraphQLObjectType, name: string): boolean {
   const { nonNull } = type.extensions;
   if (Array.isArray(nonNull) && nonNull.includes(name)) return true;
   const field = type.getFields()[name];
-  if (field !== undefined) return isNonNullType(field.type);
-  return type.name === 'Query' ? undefined : false;
+  return field !== undefined && isNonNullType(field.type);
 }
 
 /**

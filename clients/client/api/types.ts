@@ -169,8 +169,7 @@ export interface ClientOptions<Collections = AnyCollections> extends Omit<Connec
   readonly partial?: boolean | undefined;
   /**
    * For Apollo, urql and Relay. An unsent write that lacks a non-null value of the server shows only once the server
-   * has it. By default it shows at once, with `null` in that field. Also, a missing root field that only the server has
-   * fails its query. By default it is `null`, because the device does not know its type.
+   * has it. By default it shows at once, with `null` in that field.
    */
   readonly strictNonNull?: boolean | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */

@@ -233,14 +233,12 @@ export class QueryExecution extends Execution {
     return undefined;
   }
 
-  /** @param isNonNull undefined if the type is unknown, as is that of a field within a server's value */
-  #leaveUnfilled(reason: NotSyncedError, isNonNull?: boolean): void {
+  /** @param isNonNull by default true, because the type of a field within a server's value is unknown */
+  #leaveUnfilled(reason: NotSyncedError, isNonNull = true): void {
     this.#unfilled.push(keyOfAddress(this.#address()));
-    // A marked hole costs its row or its whole query. Apps rely on seeing their unsent writes offline, and the rest of
-    // a query beside a nullable field.
-    const isStrict = this.#query.request.strictNonNull === true;
-    const isMarked = isStrict ? isNonNull !== false : isNonNull === true && !this.#isWithinUnsent;
-    this.errors.push(holeError(reason, [...this.path], isMarked));
+    // The libraries leave out a row with a hole that is marked, and apps rely on seeing their unsent writes offline.
+    const isMarked = !this.#isWithinUnsent || this.#query.request.strictNonNull === true;
+    this.errors.push(holeError(reason, [...this.path], isNonNull && isMarked));
   }
 
   /** A stored value has only the id of a document, which is of no use without the row. */

@@ -96,6 +96,7 @@ it('says of each value that the device lacks whether its field is non-null', asy
       api: { generic: false, nonNull: true },
       extend(builder) {
         builder.queryField('motto', (t) => t.string({ resolve: () => 'motto' }));
+        builder.queryField('news', (t) => t.string({ nullable: true, resolve: () => 'news' }));
         builder.objectFields('Topic', (t) => ({
           replies: t.stringList({ resolve: () => [] }),
           hint: t.string({ nullable: true, resolve: () => 'hint' }),
@@ -107,14 +108,15 @@ it('says of each value that the device lacks whether its field is non-null', asy
   await upsert(server, 'people', { _id: 'ann' });
   await upsert(server, 'topics', { _id: 't1', editor: 'ann' });
   const device = await World.present.openDevice({ name: 'visitor', server });
-  const { client } = device.openTab({ sync: [{ collection: 'topics' }], resolvers: {}, strictNonNull: true });
+  const { client } = device.openTab({ sync: [{ collection: 'topics' }], resolvers: {} });
   await settled();
   device.goOffline();
 
-  const { errors = [] } = await client.execute('{ motto topic(id: "t1") { editor { name } replies hint } }');
+  const { errors = [] } = await client.execute('{ motto news topic(id: "t1") { editor { name } replies hint } }');
 
   expect(errors.map(({ path, extensions }) => [path?.at(-1), extensions?.code, extensions?.nonNull])).toEqual([
     ['motto', 'NOT_SYNCED', true],
+    ['news', 'NOT_SYNCED', undefined],
     ['editor', 'NOT_SYNCED', undefined],
     ['replies', 'NOT_SYNCED', true],
     ['hint', 'NOT_SYNCED', undefined],
