@@ -1,7 +1,7 @@
 /**
  * Q83. Ascending keys fill the pages of a table, wherever they go. LMDB leaves a page full only if the key that splits
  * it is its last one. So the few records that follow a gap in the same page would leave each page half empty, while
- * they move on from one to the next. A transaction ends the page at the gap, with a record that it removes again.
+ * they move on from one to the next. A transaction ends the page at the gap, with two temporary records.
  */
 import type { Write } from './store.ts';
 import type { Table } from './table.ts';

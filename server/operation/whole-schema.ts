@@ -32,7 +32,8 @@ export function needsGenericApi(request: OperationRequest, query: string, rights
 
 /**
  * For `api: { generated: false }`. An app may keep its checks in resolvers, so users cannot ask for the whole schema.
- * They get it only for fixed documents that write nothing, by which clients sync and tell their presence.
+ * They get it only for fixed documents by which clients sync, reserve numbers and tell their presence.
+ * None of these writes a document of the app.
  * @throws {ForbiddenError} for a user's request to the JSON API
  */
 export function needsGeneratedApi(request: OperationRequest, query: string, rights: Rights): boolean {

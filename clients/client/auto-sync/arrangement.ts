@@ -1,5 +1,5 @@
 /**
- * Puts needs into scopes (V67). A scope never changes at the server: new members get a new scope, and small scopes are
+ * Puts needs into scopes (V67). A scope never grows: new members get a new scope, and small scopes are
  * replaced by their union, which begins with their rows (V38). Pure.
  * Source: size-tiered compaction, as in log-structured merge trees.
  */
