@@ -25,8 +25,9 @@ it('docs/internals/README.md links to every page for contributors, and leaves th
 });
 
 it('every page that a message, a comment or a file of settings names exists', () => {
+  // The tests of earlier releases name the pages that those releases had.
   const named = projectFiles()
-    .filter(({ path }) => !path.endsWith('.md') && !path.startsWith('test/releases/'))
+    .filter(({ path }) => !path.endsWith('.md') && !/^test\/(releases\/|guide\/released)/.test(path))
     .flatMap(({ path, text }) => allMatches(text, /\b(docs\/[\w/-]+\.md)\b/g).map((page) => ({ path, page })));
   expect(named).not.toEqual([]);
   expect(named.filter(({ page }) => !existsSync(join(root, page)))).toEqual([]);
