@@ -2,8 +2,8 @@
  * The unsent writes of one user, in the order in which they were made. Pure.
  *
  * W6. A write waits for all older writes, in any collection: a rule, a reference or a resolver may need them. It passes
- * only deferred writes, those that no tab sends, and operations that wait for an upload (V23) or for a write
- * that only a linked site has (V174).
+ * only deferred writes, those that no tab sends, and operations that wait for an upload (V23) or for a document
+ * that the site lacks (V174).
  */
 import type { OutboxWrite } from './outbox-write.ts';
 
