@@ -1,9 +1,9 @@
 /**
  * Removes unused attachments, and bytes that no attachment has.
- * U5. Bytes are deleted once no attachment has had them for a month. So an upload in progress is safe, and so are
+ * U5. Bytes are deleted if they are a month old and have no record. So an upload in progress is safe, and so are
  *      uploads that another replica has not delivered yet.
- * U6. A replica decides nothing while it is cut off from its site, while documents are evicted on it, or while the
- *      index of attachments is not whole: it cannot know then what documents contain.
+ * U6. A replica removes no record while it is cut off from its site, while documents are evicted on it, or while
+ *      the index of attachments is not whole: it cannot know then what documents contain.
  * S21. Nor does a spoke whose writes have waited for the hub for long: they may name files that the hub has yet to get.
  * X15. The bytes of an erased file wait only until no record of a new upload can be on its way.
  */

@@ -1,7 +1,7 @@
 /**
  * Runs one schedule. docs/internals/schedules.md.
- * O11. The site has a record of the last due time that was run, which is written after the run. So each due time runs
- *      at least once, and the transactions of all attempts carry keys made of the schedule's name and the due time.
+ * O11. The site has a record of the last due time that was run, which is written after the run. So an interrupted run
+ *      is repeated, and the transactions of all attempts carry keys made of the schedule's name and the due time.
  * O50. Due times that pass while nothing can run give one run, for the last of them.
  * O56. The moment at which an operator asks for a run is one more due time, with keys of its own.
  */
