@@ -13,12 +13,12 @@ const isAfter = (at: number, { sweptAt }: Write): boolean =>
 function covers(past: Past, erasure: Act, fact: Fact): Truth {
   const { write } = fact;
   if (past.saw(erasure.write, write) === yes) return yes;
-  // "Whoever has seen the erasure may create a document with the same id."
+  // X4: "A transaction that has seen the tombstone may create a new document with the same id."
   const saw = past.saw(write, erasure.write);
   if (saw === yes && isAfter(write.at, erasure.write) && fact.document === erasure.document) return no;
-  // "The site drops such a write to an erased document", unless the write "may mean a new document".
+  // X5: the commit drops a late write to an erased document, unless the write may be meant to create a new one.
   const isReused = past.actsOn(erasure.document).some((act) => past.saw(act.write, erasure.write) !== no);
-  // "So may a device that had seen the document's removal, if it writes after the erasure."
+  // X5: a device that had seen the document's removal may reuse the id too, if it writes after the erasure.
   const followsRemoval =
     write.at > erasure.write.at - clockToleranceMilliseconds &&
     past.endsOf(erasure.document).some((end) => end.kind === 'remove' && past.saw(write, end.write) !== no);
@@ -35,7 +35,7 @@ export function isErased({ past, moment }: State, fact: Fact): Truth {
   return any(...truths, mayNameErasedFile(past, fact) ? maybe : no);
 }
 
-/** "If a replica that is cut off attaches an erased file to another document, the file stays erased". */
+/** merge-cases.md: if a disconnected replica attaches an erased file to another document, the file stays erased. */
 function mayNameErasedFile(past: Past, { field, value, write }: Fact): boolean {
   if (field !== 'photo') return false;
   const erasures = past.facts
@@ -44,7 +44,7 @@ function mayNameErasedFile(past: Past, { field, value, write }: Fact): boolean {
   return erasures.some((erasure) => past.met(erasure.write, write) !== yes && past.met(write, erasure.write) !== yes);
 }
 
-/** A file stays if "another document or its history has" it at the erasure, or its upload begins later. */
+/** erasure.md: a file stays if "another document or its history has" it at the erasure, or its upload begins later. */
 function isFileErased(end: State, fact: Fact): boolean {
   const { past } = end;
   const uses = past.facts.filter(({ value }) => value === fact.value);
@@ -55,7 +55,7 @@ function isFileErased(end: State, fact: Fact): boolean {
   });
 }
 
-/** device-files.md, V22: "The exception is a file that the user has added and that no row of the device has named". */
+/** device-files.md, V22: "The exception is an added file that no confirmed row has referenced so far." */
 function isOnlyAdded({ journal }: Past, { value }: Fact, user: string | undefined): boolean {
   if (user === undefined || journal.addersByFile.get(value) !== user) return false;
   const rows = journal.screens.filter(({ device }) => device === user).flatMap((screen) => [...screen.rows.values()]);
@@ -77,7 +77,7 @@ export function* keptAfterErasure(end: State): Generator<Fault> {
   }
 }
 
-/** "An upsert that a device makes after the erasure, but before it hears of it" fails, and keeps its values. */
+/** X5: if a device upserts after the erasure, unaware of it, the write fails, and `status.refused` keeps its values. */
 export function* droppedAfterErasure({ past, moment }: State, stored: ReadonlySet<string>): Generator<Fault> {
   for (const fact of past.facts) {
     const { write, document } = fact;

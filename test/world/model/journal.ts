@@ -1,7 +1,7 @@
 /**
  * What the people of a schedule did and saw. Times are true milliseconds, whatever a machine's clock says.
- * Each write also creates a receipt with its number, which everybody may read. So the receipts in an answer tell exactly
- * which writes that answer includes.
+ * Each write also creates a receipt with its number, which everybody may read. So the receipts in an answer tell
+ * exactly which writes that answer includes.
  */
 
 export type Receipts = ReadonlySet<number>;
@@ -68,7 +68,7 @@ export interface Queued {
   readonly before: Sight;
   /** When the mutation resolved. Results that arrived during the call may count as seen. */
   after: Sight | undefined;
-  /** Set if the write has no `basedOn`, and its line was not cut at the call. The list grows as the schedule goes on. */
+  /** Set if the write has no `basedOn`, and its line was not cut at the call. The list grows during the schedule. */
   readonly lineResetTimes: readonly number[] | undefined;
 }
 

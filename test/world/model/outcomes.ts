@@ -89,7 +89,7 @@ function objectionTo(write: Write, state: State): Fault | undefined {
   return undefined;
 }
 
-/** undo.md, merge-cases.md: UNDO_UNAVAILABLE is for a transaction that is not logged yet, somebody else's, or too old. */
+/** undo.md, merge-cases.md: UNDO_UNAVAILABLE is for a transaction that is unlogged, somebody else's, or too old. */
 function isMissingFromHistory({ journal }: Past, { undos: [undo], arrivals, isAtSpoke }: Write): boolean {
   if (undo?.refusal !== 'UNDO_UNAVAILABLE' || undo.isAtSpoke !== isAtSpoke || journal.restores.length > 0) return false;
   return undo.at + 1_000 < journal.firstOutageAt && arrivals.every(({ at }) => at + 1_000 < undo.at);

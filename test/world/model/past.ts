@@ -65,7 +65,7 @@ export class Past {
     return this.lineOf(document).flatMap((name) => this.actsOn(name).filter(isEnd));
   }
 
-  /** recovery.md: an answered write is lost if "you restore a backup from before the write". */
+  /** recovery.md: an answered write is lost if "You restore a backup or snapshot from before the write." */
   mayBeLost(write: Write): boolean {
     return this.journal.restores.some(
       ({ at, kept }) => !kept.has(write.number) && write.arrivals.some((arrival) => arrival.at <= at),
@@ -83,8 +83,8 @@ export class Past {
   }
 
   /**
-   * conflicts.md: a mutation of a device replaces only what its user can have seen, and syncing.md: "what this client of
-   * this user wrote before". "An ordinary write replaces whatever the field holds when the write arrives."
+   * conflicts.md: a mutation of a device replaces only what its user can have seen, and (syncing.md) "what this client
+   * of this user wrote before". "An ordinary write replaces whatever the field holds when the write arrives."
    */
   saw(write: Write, other: Write): Truth {
     const key = `${write.number} ${other.number}`;
@@ -99,13 +99,14 @@ export class Past {
     const shown = this.#sawOnDevice(write, write.queued, other);
     const seen = shown === yes && this.#mayBeCovered(write, other) ? maybe : shown;
     if (!write.mayBeFromMemory) return seen;
-    // A mutation from memory may be an ordinary write. It may also overtake a stored one, and is then concurrent with it.
+    // A mutation from memory may be an ordinary write. It may also overtake a stored one, and is then concurrent with
+    // that one.
     return whichever(seen, this.met(write, other));
   }
 
   /**
-   * An outage of the storage can hold a queued edit back while newer values arrive. The device shows that edit on top of
-   * them, so a further edit of the field does not replace them (W9).
+   * An outage of the storage can hold a queued edit back while newer values arrive. The device shows that edit on top
+   * of them, so a further edit of the field does not replace them (W9).
    */
   #mayBeCovered(write: Write, other: Write): boolean {
     const outages = this.journal.outagesByDevice.get(write.device ?? '')?.filter(({ from }) => from <= write.at) ?? [];
@@ -131,7 +132,7 @@ export class Past {
     return whichever(no, isIn(before), after ? isIn(after) : maybe);
   }
 
-  /** The rows in which the user would have seen the other write: the dependents of a removal, or else the written rows. */
+  /** The rows in which the user would have seen the other write: a removal's dependents, or else the written rows. */
   #rowsAtStake(write: Write, other: Write): readonly Name[] {
     const removed = write.changes.filter(({ kind }) => kind === 'remove').map(({ document }) => document);
     const isRemoved = ({ document }: Change) => this.lineOf(document).some((name) => removed.includes(name));
@@ -140,7 +141,7 @@ export class Past {
     return changes.length > 0 ? changes.map(({ document }) => document) : [`receipts/${write.number}`];
   }
 
-  /** earlier-writes.md: a write whose token is of "a lost history" "replaces only what its own client wrote". */
+  /** earlier-writes.md: a write whose token belongs to a lost log "replaces only what its own client wrote before". */
   mayHaveLostToken(write: Write): boolean {
     if (!write.queued && !write.isAtSpoke) return false;
     return this.journal.restores.some(({ at, kept }) => !kept.has(write.number) && write.at <= at);

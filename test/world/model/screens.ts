@@ -39,7 +39,7 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
       if (!values.includes(value))
         yield { kind: 'lost value', text: `lacks ${value} in ${place}, and has [${values}]` };
 
-  // mutations.md: "the later value wins".
+  // collections.md: "The later value wins."
   const shown = facts.filter(({ value }) => value === values[0]).map(({ write }) => write);
   if (facts.some((fact) => state.mayBeUnsent(fact)) || !isRegister(field) || shown.length === 0) return;
   for (const { write, value } of due.filter((fact) => fact.write.hasTrueTime)) {
@@ -55,16 +55,16 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
 const tokenWaitMilliseconds = 5_000;
 
 /**
- * device-sync.md: a replica takes a queued write "only once it has the version that the device shows". That version may
- * lack a cause which only an answer of the server has shown.
+ * device-sync.md, V9: a replica commits a queued write only once it has the version that the device shows. That version
+ * may lack a cause which only an answer of the server has shown.
  */
 function mayPrecede({ journal }: Past, write: Write, cause: Write, screen: Screen): boolean {
   const views = write.queued?.before.views;
   if (!views || views.some((view) => view.screen.device !== undefined && view.screen.receipts.has(cause.number)))
     return false;
-  // device-sync.md: "A tab shows the confirmed rows, with the operations that they do not include replayed on top."
+  // V4: "A tab shows the confirmed rows, with the queued mutations that they do not include replayed on top."
   if (screen.device === write.device && !screen.isSettled) return true;
-  // earlier-writes.md: "The request waits for its token, and then runs even without it." A replica that is cut off does not wait.
+  // W4: a request waits for its token's version, and then runs even without it. A disconnected replica does not wait.
   const waitEndsAt = Math.min(write.at + tokenWaitMilliseconds, journal.firstOutageAt);
   return write.arrivals.some(({ at, receipts }) => at >= waitEndsAt && !receipts.has(cause.number));
 }
@@ -84,7 +84,7 @@ function* judgeOrder(past: Past, screen: Screen, end: Screen): Generator<Fault> 
     const hasRows = cause.changes.every(({ document }) => screen.rows.has(document));
     if (screen.device !== undefined && cause.device === screen.device && !hasRows) continue;
     if (screen.known.has(cause.number)) yield { kind: 'write goes back', text: `drops write ${cause.number}` };
-    // files.md: "A mutation waits for its files. A later one passes it".
+    // V23: "A mutation waits for its uploads, and unrelated mutations overtake it."
     const mayBePassed = (device: string | undefined) =>
       device === cause.device &&
       writes.some(
@@ -120,12 +120,15 @@ export function* judgeScreen(past: Past, screen: Screen, end: Screen): Generator
   yield* judgeSlips(past, screen, end);
 }
 
-/** history.md: the user must be able to read the document now. rules.md: "Each version must pass the rules with its own values". */
+/**
+ * history.md: the user must be able to read the document now. rules.md: "Each version must pass the rules with its own
+ * values".
+ */
 export function* judgeVersions(past: Past, { screen, document, rows }: Versions): Generator<Fault> {
   const { user } = screen;
   if (user === admin || isPublic(document)) return;
   const state = new State(past, screen);
-  // "For a removed document, the rules judge its last values and the user's present memberships."
+  // rules.md: for a removed document, "The rules judge its last values", with the user's current memberships.
   const mayBeRemoved = past.endsOf(document, screen.at).length > 0;
   // Whoever has lost their post by their own removal still gets that one version.
   const removals = past.endsOf(document, screen.at).filter(({ write }) => write.user === user && rows.length === 1);

@@ -12,7 +12,7 @@ export type Moment = Pick<Screen, 'receipts' | 'at'> & Partial<Pick<Screen, 'ask
 
 const findingsByAct = new WeakMap<Act, Truth>();
 
-/** clients/reference.md: a queued update by filter skips a row that was removed before it arrived. */
+/** queued-operations.md, V30: a queued update by filter skips a row that was removed before it arrived. */
 function findsRow(past: Past, act: Act): Truth {
   const { write, document } = act;
   if (write.form !== 'filter' || !write.queued) return yes;
@@ -80,7 +80,9 @@ export class State {
     return undosOf(write, this.moment.at).length > 0;
   }
 
-  /** backup.md: a restored hub "gets back what its spokes wrote". A spoke's undo has written the values that it restored. */
+  /**
+   * backup.md: a restored hub "gets back what its spokes wrote". That includes the values that a spoke's undo restored.
+   */
   #mayReturnFromSpoke(fact: Fact): boolean {
     const { past, moment } = this;
     if (!past.mayBeLost(fact.write) || past.journal.restores.every(({ at }) => at > moment.at)) return false;
@@ -146,7 +148,7 @@ export class State {
       return undosOf(write).some((undo) => undo.isAtSpoke) || past.acts.some((next) => isSince(next) && isBelow(next));
     }
     if (act.kind === 'remove') {
-      // "reused the id", or wrote to the remnant. The hub takes a moment to undo its own cascade.
+      // Somebody has reused the id, or written to the remnant. The hub takes a moment to undo its own cascade.
       if (write.isAtSpoke && !this.moment.isSettled) return true;
       const later = past.lineOf(document).flatMap((name) => past.actsOn(name).filter(isSince));
       return later.some((other) => other.write.form === 'upsert' || other.field === field);
@@ -154,7 +156,7 @@ export class State {
     const rivals = past.actsOn(document).filter((other) => isSince(other) && other.field === field);
     return rivals.some((other) => {
       if (other.kind === 'add' && act.kind !== 'clear') return false;
-      // "removed it too"
+      // Somebody else may have removed the same value.
       if (act.kind === 'clear' || act.kind === 'discard') return true;
       return past.saw(other.write, write) !== no;
     });
