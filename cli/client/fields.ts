@@ -14,6 +14,8 @@ export interface Field {
   readonly format?: string | undefined;
   /** Whether it is a sequence with `reserve`, whose numbers serve as integer ids. */
   readonly reserves?: boolean | undefined;
+  /** Of a collection: whether an import must reject the documents that have undefined fields. */
+  readonly isClosed?: boolean | undefined;
   readonly values?: readonly string[] | undefined;
   readonly of?: Field | undefined;
   readonly fields?: Readonly<Record<string, Field>> | undefined;

@@ -34,6 +34,8 @@ export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly text?: readonly string[] | undefined;
   /** The columns without a definition that hold numbers or booleans, although their cells may be text. */
   readonly values?: readonly string[] | undefined;
+  /** The fields to leave out of each document. */
+  readonly omit?: readonly string[] | undefined;
   /** Whether a cell `""` writes an empty text, or nothing. */
   readonly empty?: (typeof emptyReadings)[number] | undefined;
   /** The name of a workbook's sheet. */

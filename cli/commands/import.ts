@@ -6,7 +6,7 @@ import { bearerIn, stopOnInterrupt, urlOption, userTokenIn, wholeNumber } from '
 import { quoted } from '../client/notation.ts';
 import type { FileOptions } from '../client/reading.ts';
 import { importFile } from '../import/import-file.ts';
-import { line, withReadingOptions } from '../import/reading-options.ts';
+import { line, names, withReadingOptions } from '../import/reading-options.ts';
 
 interface Options extends FileOptions {
   readonly id?: string;
@@ -33,6 +33,7 @@ export const command = new Command('import')
   .option('--from <line>', 'the first line (or element) to import', line, 1)
   .option('--to <line>', 'the last one', line)
   .option('--from-id <id>', 'leaves out documents with a lesser _id, to continue a large import')
+  .option('--omit <names>', 'the fields to leave out, such as passwordHash,salt', names)
   .option('--keep-counters', 'documents that exist keep their counters; new ones get those of the file')
   .option('--verbose', 'lists each rejected document, also if many have the same cause');
 

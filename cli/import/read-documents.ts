@@ -15,6 +15,7 @@ import { refuseSql } from '../formats/sql-dumps.ts';
 import type { Sheet } from '../formats/workbook/sheet.ts';
 import { workbookTable } from '../formats/workbook/workbook-table.ts';
 import { withIdsAsNumbers } from './ids-as-numbers.ts';
+import { withUndefinedFieldsChecked } from './undefined-fields.ts';
 
 export interface Content {
   readonly path: string;
@@ -30,7 +31,8 @@ export interface Content {
 export async function readDocuments(source: Content, reading: Reading): Promise<DocumentFile> {
   const file = await opened(source, reading);
   if (file === undefined) return { unit: 'line', idField: undefined, items: (async function* () {})() };
-  return withIdsAsNumbers('items' in file ? file : await tableDocuments(file, reading), reading);
+  const documents = 'items' in file ? file : await tableDocuments(file, reading);
+  return withIdsAsNumbers(withUndefinedFieldsChecked(documents, reading), reading);
 }
 
 /** The keys of a table's header, or of the first documents. No open question about a cell gets in the way. */

@@ -13,7 +13,7 @@ const checked = (holds: (text: string) => boolean, need: string) => (text: strin
 
 const separator = (text: string) =>
   checked((each) => /^[^"]+$/.test(each), 'a character, tab or newline')(characterOf(text));
-const names = (text: string) => text.split(',');
+export const names = (text: string): readonly string[] => text.split(',');
 export const line = wholeNumber(1, Number.MAX_SAFE_INTEGER);
 
 /** @param otherFormats those that only this command reads */

@@ -34,10 +34,12 @@ export function needsGenericApi(request: OperationRequest, query: string, rights
  * For `api: { generated: false }`. An app may keep its checks in resolvers, so users cannot ask for the whole schema.
  * They get it only for fixed documents by which clients sync, reserve numbers and tell their presence.
  * None of these writes a document of the app.
- * @throws {ForbiddenError} for a user's request to the JSON API
+ * @throws {ForbiddenError} for a user's request to the JSON API, or a command without the admin's secret
  */
 export function needsGeneratedApi(request: OperationRequest, query: string, rights: Rights): boolean {
   if (isOfAdmin(request, rights) || deviceDocuments.has(query) || isOfAdapter(query)) return true;
+  const isOfCommand = request.extensions?.asAdmin === true && request.extensions.generic === true;
+  if (isOfCommand) throw new ForbiddenError('commands are for the admin only, as api.generated is false');
   if (request.isTranslated !== true) return false;
   if (query === controlWithField || rights.isUnlimited) return true;
   throw new ForbiddenError("the JSON API is for the admin only, as api.generated is false: use the app's operations");

@@ -73,7 +73,7 @@ export function endpointsOf({ definitions, isSchemaPublic, isTrustedOnly, isOpen
     read(collection, principal) {
       checkShown(collection, principal);
       const access = { seesSchema: isSchemaPublic || principal.isAdmin, isTrustedOnly };
-      return { json: fieldsAnswer(definitions.get(collection), principal, access) };
+      return { json: fieldsAnswer(definitions.get(collection), principal, access, definitions.api) };
     },
   };
   const schema: GetEndpoint = {

@@ -1,7 +1,7 @@
 /** The names and kinds of the fields of a collection, by which a program far from the definitions reads a file. */
 import type { Principal } from '../../access/principal.ts';
 import { isGranted } from '../../access/rule-list.ts';
-import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
+import type { ApiOptions, CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import type { Rule } from '../../definitions/rules.ts';
 import { shownFields } from '../../definitions/shown.ts';
 
@@ -15,18 +15,32 @@ function reservesOf(field: FieldDefinition) {
 const detailsOf = (field: FieldDefinition) => ({ ...formatOf(field), ...reservesOf(field) });
 
 /**
+ * An app that serves only its own SDL expects all other fields to be hidden, but devices get whole documents. So its
+ * imports reject undefined fields, unless no device gets the collection, or the app says `strict: false`.
+ */
+function isClosed(definition: CollectionDefinition, { generated }: Pick<ApiOptions, 'generated'>): boolean {
+  return !generated && definition.api !== false && definition.strict !== false;
+}
+
+/**
  * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets
  * them read or write. Any other collection looks like one without a definition.
  * @param access who may ask: whether this principal may read the whole schema, and whether users may
  *   send own operations
+ * @param api the site's options
  */
 export function fieldsAnswer(
   definition: CollectionDefinition | undefined,
   { subject, roles }: Principal,
   access: { readonly seesSchema: boolean; readonly isTrustedOnly: boolean },
+  api: Pick<ApiOptions, 'generated'>,
 ): object {
   if (definition === undefined) return { fields: null };
-  if (access.seesSchema) return { fields: shownFields(definition.fields, [], detailsOf) };
+  if (access.seesSchema)
+    return {
+      fields: shownFields(definition.fields, [], detailsOf),
+      ...(isClosed(definition, api) && { isClosed: true }),
+    };
   const applies = ({ grantee }: Pick<Rule, 'grantee'>) => isGranted(grantee, { isSignedIn: true, roles });
   const { read = [], create = [], update = [] } = definition.access ?? {};
   const hasRule = [...read, ...create, ...update].some(applies);

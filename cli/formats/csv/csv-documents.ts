@@ -20,10 +20,11 @@ export async function tableDocuments(found: Table, reading: Reading): Promise<Do
   const table = await surveyed(withColumns(found, reading), reading);
   const { columns, id, shareGiven, problems, emptyTextLine } = table;
   if (problems.length > 0) throw new Error(problems.join('\n'));
-  const others = columns.flatMap((column) =>
-    column && column !== id && !column.heading.field ? column.heading.name : [],
-  );
-  if (reading.definition !== undefined && others.length > 0)
+  const others = columns
+    .flatMap((column) => (column && column !== id && !column.heading.field ? column.heading.name : []))
+    .filter((name) => !reading.omit?.includes(name));
+  const storesOthers = reading.definition !== undefined && !reading.definition.isClosed;
+  if (storesOthers && others.length > 0)
     reading.warn?.('undefined', `these columns are stored, but are no defined fields: ${listed(others)}`);
   const guessesEmptyTexts = emptyTextLine !== undefined && reading.empty === undefined;
   if (guessesEmptyTexts)

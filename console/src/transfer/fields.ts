@@ -4,6 +4,7 @@ import type { Api } from '../api/client.ts';
 /** The definition of a collection in the form that the commands read and write files by; undefined if it has none. */
 export async function fieldsOf(api: Api, collection: string, signal: AbortSignal): Promise<Field | undefined> {
   const response = await api.fetch(fieldsPath(collection), { signal });
-  const { fields }: { readonly fields: Field['fields'] | null } = await response.json();
-  return fields ? { kind: 'map', fields } : undefined;
+  const { fields, isClosed }: { readonly fields: Field['fields'] | null; readonly isClosed?: boolean } =
+    await response.json();
+  return fields ? { kind: 'map', fields, isClosed } : undefined;
 }

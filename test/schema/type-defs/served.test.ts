@@ -296,10 +296,13 @@ describe('api: { generated: false }', () => {
   ])('refuses %s, whatever the request claims', async (query) => {
     await using site = await openForum();
 
-    for (const extensions of [{}, { generic: true }, { asAdmin: true, generic: true }]) {
-      const answer = await post(site.user('ann'), '/graphql', { query, extensions });
-      expect(codesOf(await answer.json())).toEqual(['GRAPHQL_VALIDATION_FAILED']);
-    }
+    const codesWith = async (extensions) =>
+      codesOf(await (await post(site.user('ann'), '/graphql', { query, extensions })).json());
+
+    for (const extensions of [{}, { generic: true }, { asAdmin: true }])
+      expect(await codesWith(extensions)).toEqual(['GRAPHQL_VALIDATION_FAILED']);
+    // Commands send both, and need to hear that they lack the admin's secret.
+    expect(await codesWith({ asAdmin: true, generic: true })).toEqual(['FORBIDDEN']);
   });
 
   it('closes the JSON API to users, and leaves it and all else to the admin', async () => {
