@@ -49,7 +49,10 @@ export class AppServer {
       const sdl = await sdlOf(definitions, () => {});
       this.#app = { definitionsFile, definition, importFile };
       const takesCookies = definition?.authenticate !== undefined;
-      return { kind: 'loaded', sdl, collections: outlineOf(definitions), takesCookies };
+      const typeDefs = (definitions.ownSchema?.typeDefs ?? []).map((one) =>
+        typeof one === 'string' ? one : (one.loc?.source.body ?? ''),
+      );
+      return { kind: 'loaded', sdl, typeDefs, collections: outlineOf(definitions), takesCookies };
     } catch (error) {
       return failureOf(error);
     }

@@ -119,7 +119,7 @@ export class Loop {
       console.log([...app, ...started.firstWords].join('\n'));
     }
     if (last !== undefined) say(`the server restarted in ${((performance.now() - since) / 1_000).toFixed(1)} s`);
-    this.#types.renew(loaded.sdl);
+    this.#types.renew(loaded);
     await this.#page?.follow(started.url);
   }
 

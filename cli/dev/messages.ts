@@ -24,6 +24,8 @@ export interface OutlinedCollection {
 export interface Loaded {
   readonly kind: 'loaded';
   readonly sdl: string;
+  /** The texts of the app's own SDL. */
+  readonly typeDefs: readonly string[];
   readonly collections: readonly OutlinedCollection[];
   /** Whether tideline.config.ts has `authenticate`. */
   readonly takesCookies: boolean;

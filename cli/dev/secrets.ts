@@ -2,6 +2,7 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { envFilesIn, localEnvFile } from '../../server/config/app-files.ts';
+import { withEnvFiles } from '../../server/config/env-files.ts';
 import type { Environment } from '../../server/config/kinds.ts';
 import { newSecret } from '../production/secret.ts';
 import { textOf } from './imported-files.ts';
@@ -19,6 +20,9 @@ export function withSecret(environment: Environment, name: string, mark = ''): E
   if (environment[name] || !envFilesIn(process.env, process.cwd()).includes(path)) return environment;
   // An empty variable of the real environment would win over the file at each start.
   if (process.env[name] !== undefined) return environment;
+  // The caller may have read the environment while an editor had emptied a file to save it.
+  const stored = withEnvFiles(process.env, process.cwd())[name];
+  if (stored) return { ...environment, [name]: stored };
   const secret = newSecret();
   const endsWithinLine = /[^\n]$/.test(textOf(path));
   appendFileSync(path, `${endsWithinLine ? '\n' : ''}${mark}${name}=${secret}\n`, { mode: 0o600 });

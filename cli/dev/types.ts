@@ -1,14 +1,26 @@
 /** Keeps the app's schema file, and the types that a command generates from it, up to date. */
+import { existsSync, readFileSync } from 'node:fs';
 import { messageOf } from '../client/server.ts';
 import { writeSchemaFile } from '../site/schema-file.ts';
+import type { Loaded } from './messages.ts';
 import { say } from './say.ts';
 import { type ShellCommand, startCommand } from './shell-command.ts';
+
+type Schema = Pick<Loaded, 'sdl' | 'typeDefs'>;
+
+/** The file may be the source of the app's `typeDefs`. To overwrite it would lose its comments and directives. */
+function writeUnlessOwn(path: string, { sdl, typeDefs }: Schema): void {
+  const text = existsSync(path) ? readFileSync(path, 'utf8').trim() : '';
+  const isOwn = text !== '' && typeDefs.some((source) => source.includes(text));
+  if (isOwn) say(`${path} holds your typeDefs, so it stays as it is: leave out --schema-file, or name another file`);
+  else writeSchemaFile(path, sdl);
+}
 
 export class Types {
   readonly #schemaFile: string | undefined;
   readonly #line: string | undefined;
   /** The schema that waits for its turn. Of several quick saves, only the last one matters. */
-  #waiting: string | undefined;
+  #waiting: Schema | undefined;
   #work: Promise<void> = Promise.resolve();
   #command: ShellCommand | undefined;
 
@@ -18,8 +30,8 @@ export class Types {
   }
 
   /** Works in the background, one run after the other, so that an older run never overwrites newer types. */
-  renew(sdl: string): void {
-    this.#waiting = sdl;
+  renew(schema: Schema): void {
+    this.#waiting = schema;
     this.#work = this.#work
       .then(() => this.#renewWaiting())
       .catch((error: unknown) => say(`the types were not renewed: ${messageOf(error)}`));
@@ -33,10 +45,10 @@ export class Types {
   }
 
   async #renewWaiting(): Promise<void> {
-    const sdl = this.#waiting;
-    if (sdl === undefined) return;
+    const schema = this.#waiting;
+    if (schema === undefined) return;
     this.#waiting = undefined;
-    if (this.#schemaFile !== undefined) writeSchemaFile(this.#schemaFile, sdl);
+    if (this.#schemaFile !== undefined) writeUnlessOwn(this.#schemaFile, schema);
     if (this.#line === undefined) return;
     this.#command = startCommand(this.#line, process.env, 'quiet');
     const code = await this.#command.ended;

@@ -1,6 +1,8 @@
 /** `tideline dev` with a page, types, env files and a sign-in. One run of the command serves the first group. */
+import { execFileSync } from 'node:child_process';
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parseEnv } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { temporaryFolder } from '../replica/replicas.ts';
@@ -268,4 +270,34 @@ describe('env files', { timeout: 120_000 }, () => {
     await rm(join(folder.path, 'tideline.config.ts'));
     await expectToSay([cli, 'print-schema'], 'read undefined undefined real');
   });
+});
+
+it("--schema-file leaves the file of the app's own typeDefs unchanged", { timeout: 120_000 }, async () => {
+  await using folder = await temporaryFolder();
+  const sdl = '# A comment of the app\ntype Query { hi: String }\n';
+  const ownSchema = "typeDefs: readFileSync('schema.graphql', 'utf8'), resolvers: { Query: { hi: () => 'hi' } }";
+  await writeFiles(folder.path, {
+    'schema.graphql': sdl,
+    'collections.ts': `import { readFileSync } from 'node:fs';\n${definitions('title: t.string(),', ownSchema)}`,
+  });
+  const env = { PORT: String(await freePort()) };
+  const dev = startChild(process.execPath, [cli, 'dev', '--schema-file', 'schema.graphql'], { cwd: folder.path, env });
+  await using _ = { [Symbol.asyncDispose]: () => dev.end('SIGTERM') };
+
+  await dev.said('schema.graphql holds your typeDefs');
+
+  expect(await readFile(join(folder.path, 'schema.graphql'), 'utf8')).toBe(sdl);
+});
+
+it('a stored secret is not replaced because an earlier reading of the env files has missed it', async () => {
+  await using folder = await temporaryFolder();
+  await writeFiles(folder.path, { 'tideline.config.ts': config(), '.env.local': 'OWN_SECRET=mine\n' });
+  const secrets = JSON.stringify(pathToFileURL(join(root, 'cli/dev/secrets.ts')));
+  const script = `console.log((await import(${secrets})).withSecret({}, 'OWN_SECRET').OWN_SECRET)`;
+  const args = ['--import', import.meta.resolve('tsx'), '--input-type=module', '--eval', script];
+
+  const output = execFileSync(process.execPath, args, { cwd: folder.path, env: {}, encoding: 'utf8' });
+
+  expect(output).toBe('mine\n');
+  expect(await readFile(join(folder.path, '.env.local'), 'utf8')).toBe('OWN_SECRET=mine\n');
 });
