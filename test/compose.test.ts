@@ -125,7 +125,7 @@ describe.each(templates)('the deployment of %s', (folder) => {
   function configurationOf({ environment }: Service) {
     const assignments = [...read(`${folder}/Dockerfile`).matchAll(/^ENV (.*)$/gm)].map(([, line]) => line).join(' ');
     const ofImage = parseEnv(assignments.replaceAll(' ', '\n'));
-    const deployment = { domain: 'app.example.org', smtpUrl: undefined, sender: undefined, packages: [] };
+    const deployment = { origin: 'https://app.example.org', smtpUrl: undefined, sender: undefined, packages: [] };
     const ofFile = parseEnv(productionSettings(deployment).text);
     return readConfiguration({ ...ofImage, ...ofFile, ...environment }, 'host', '/app');
   }

@@ -5,7 +5,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { ConfigurationError } from '../../common/errors.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
-import { checkedDomain, checkedSender, checkedSmtpUrl } from '../production/addresses.ts';
+import { checkedOrigin, checkedSender, checkedSmtpUrl } from '../production/addresses.ts';
 import { type Deployment, productionSettings } from '../production/production-settings.ts';
 
 interface Flags {
@@ -17,12 +17,12 @@ const file = 'production.env';
 
 export const command = new Command('env')
   .description(`Writes ${file}, with fresh secrets. If the file exists, its secrets and your own lines stay.`)
-  .argument('<domain>', 'where users reach the app, such as app.example.org')
+  .argument('<domain>', 'where users reach the app, such as app.example.org, or http://localhost:8080 for a trial')
   .option('--smtp-url <url>', 'the mail service, such as smtps://user:password@smtp.example.org')
   .option('--mail-from <address>', 'the sender of mail; by default noreply@ and the domain')
   .action(async (domain: string, { smtpUrl, mailFrom }: Flags) => {
     const deployment: Deployment = {
-      domain: checkedDomain(domain),
+      origin: checkedOrigin(domain),
       smtpUrl: smtpUrl === undefined ? undefined : checkedSmtpUrl(smtpUrl),
       sender: mailFrom === undefined ? undefined : checkedSender(mailFrom),
       packages: await packagesOfApp(),
@@ -59,13 +59,13 @@ async function savePrivately(text: string): Promise<void> {
   }
 }
 
-function reportOf({ domain, smtpUrl }: Deployment, newSecrets: readonly string[]): string {
+function reportOf({ origin, smtpUrl }: Deployment, newSecrets: readonly string[]): string {
   const secrets = newSecrets.length === 0 ? 'Its secrets are unchanged.' : `New secrets: ${newSecrets.join(', ')}.`;
   const nextStep = existsSync('docker-compose.yml')
-    ? `Point ${domain} at your server, and open its ports 80 and 443. Then run this there, in this folder:\n\n  docker compose up --build --detach --wait`
+    ? `Point ${new URL(origin).hostname} at your server, and open its ports 80 and 443. Then run this there, in this folder:\n\n  docker compose up --build --detach --wait`
     : `Give these settings to your server: node_modules/tideline/docs/guide/deploy.md`;
   return [
-    `Wrote ${file} for https://${domain}. ${secrets}`,
+    `Wrote ${file} for ${origin}. ${secrets}`,
     ...(smtpUrl === undefined ? [] : [`Mail goes through ${smtpUrl.host}.`]),
     'Keep the file out of Git, and keep a copy in a safe place.',
     '',

@@ -4,15 +4,22 @@ import { BadUserInputError } from '../../common/errors.ts';
 
 const label = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
+/** @returns the origin at which users reach the app @throws {BadUserInputError} */
+export function checkedOrigin(given: string): string {
+  const isLocal = /^https?:\/\/(?:localhost|127\.0\.0\.1)(?::\d+)?\/?$/.test(given) && URL.canParse(given);
+  return isLocal ? new URL(given).origin : `https://${checkedDomain(given)}`;
+}
+
 /** @returns the domain as a certificate names it: in lower case, and in Punycode @throws {BadUserInputError} */
-export function checkedDomain(given: string): string {
+function checkedDomain(given: string): string {
   // The conversion would silently drop a path or a query.
   const domain = /[/?#\\]/.test(given) ? '' : domainToASCII(given);
   const labels = domain.split('.');
   const isName = labels.every((part) => label.test(part)) && !/^[\d.]+$/.test(domain);
   const isComplete = labels.length > 1 || domain === 'localhost';
   if (isName && isComplete) return domain;
-  const remedy = 'give a name such as app.example.org, without https://, a port or a path';
+  const remedy =
+    'give a name such as app.example.org, without https://, a port or a path. For a trial on this machine, give a URL such as http://localhost:8080';
   throw new BadUserInputError('domain', `${JSON.stringify(given)} is not a domain: ${remedy}`);
 }
 

@@ -5,7 +5,8 @@ import { withSetting } from './env-text.ts';
 import { newSecret } from './secret.ts';
 
 export interface Deployment {
-  readonly domain: string;
+  /** Where users reach the app, such as `https://app.example.org`. */
+  readonly origin: string;
   readonly smtpUrl: URL | undefined;
   readonly sender: string | undefined;
   /** The names of the app's dependencies. */
@@ -27,7 +28,8 @@ const newFile = `# Settings for production. This file has secrets: keep it out o
 TRUST_PROXY=1
 COMPRESSION=http
 
-# A volume of docker-compose.yml. To survive the loss of this machine, name a bucket: s3://bucket/prefix
+# A volume of docker-compose.yml. Without Compose, name a folder of your machine.
+# To survive the loss of this machine, name a bucket: s3://bucket/prefix
 BACKUP_TO=/backups
 
 # \`tideline env\` updates the addresses below, and never replaces a secret.
@@ -42,7 +44,7 @@ export function productionSettings(deployment: Deployment, formerText = newFile)
   let text = formerText.replace(/^\uFEFF/, '');
   const former: Settings = { ...parseEnv(text) };
   const newSecrets = secretsFor(deployment, former).filter((name) => !former[name]);
-  const settings = { PUBLIC_URL: `https://${deployment.domain}`, ...mailSettings(deployment, former) };
+  const settings = { PUBLIC_URL: deployment.origin, ...mailSettings(deployment, former) };
   for (const [name, value] of Object.entries(settings)) if (value) text = withSetting(text, name, value);
   for (const name of newSecrets) text = withSetting(text, name, newSecret());
   return { text, newSecrets };
@@ -56,20 +58,20 @@ function secretsFor({ packages }: Deployment, former: Settings): readonly string
 }
 
 /** @returns the settings that change */
-function mailSettings({ domain, smtpUrl, sender, packages }: Deployment, former: Settings): Settings {
+function mailSettings({ origin, smtpUrl, sender, packages }: Deployment, former: Settings): Settings {
   const hasMailService = smtpUrl !== undefined || Boolean(former.SMTP_URL);
   if (!hasMailService && packages.includes('nodemailer')) {
     const example = '--smtp-url smtps://user:password@smtp.example.org';
     throw new BadUserInputError('--smtp-url', `this app sends mail, so name your mail service: ${example}`);
   }
   const needsSender = hasMailService && !hasOwnSender(former);
-  return { SMTP_URL: smtpUrl?.href, MAIL_FROM: sender ?? (needsSender ? defaultSender(domain) : undefined) };
+  return { SMTP_URL: smtpUrl?.href, MAIL_FROM: sender ?? (needsSender ? defaultSender(origin) : undefined) };
 }
 
-const defaultSender = (domain: string): string => `noreply@${domain}`;
+const defaultSender = (url: string): string => `noreply@${new URL(url).hostname}`;
 
 /** The default sender follows a change of the domain, and one that the user has chosen stays. */
 function hasOwnSender({ MAIL_FROM: sender, PUBLIC_URL: url = '' }: Settings): boolean {
   if (!sender) return false;
-  return !URL.canParse(url) || sender !== defaultSender(new URL(url).hostname);
+  return !URL.canParse(url) || sender !== defaultSender(url);
 }

@@ -45,7 +45,7 @@ export const collections = {
     {
       indexes: [['organization', 'createdAt']],
       search: ['title'],
-      access: { read: byMember, create: byMember, update: byMember, remove: byManager },
+      access: { read: byMember, create: byMember, update: byMember, remove: byManager, history: byMember },
     },
   ),
 };

@@ -53,7 +53,7 @@ export const searchWords: Readonly<Record<string, string>> = {
 
   'guide/social-sign-in': 'social OAuth OAuth2 SSO single sign-on Apple Microsoft Facebook provider',
   'guide/infinite-scroll': 'load more endless fetchMore lazy next page',
-  'guide/seed-data': 'fixtures sample demo initial populate wipe clear database',
+  'guide/seed-data': 'fixtures sample demo initial populate wipe clear database team members',
   'guide/reorder': 'sortable manual order position rank kanban move fractional index',
   'guide/hosting': 'hosting deploy Vercel Netlify Heroku cloud serverless PaaS',
 
@@ -76,13 +76,14 @@ export const searchWords: Readonly<Record<string, string>> = {
   'guide/from-atlas': 'migrate MongoDB Realm',
   'guide/from-hasura': 'migrate',
 
-  'guide/deploy': 'production Docker Compose container self-host VPS HTTPS SSL domain go live',
+  'guide/deploy':
+    'production Docker Compose container self-host VPS HTTPS SSL domain go live without systemd localhost production.env',
   'guide/one-server': 'custom HTTP endpoint route static files serve frontend incoming Stripe',
   'guide/proxies': 'reverse proxy nginx Caddy load balancer Cloudflare websocket disconnects',
   'guide/console': 'admin UI panel dashboard browse view data GUI studio',
   'guide/monitoring': 'logging logs health check observability Prometheus Grafana OpenTelemetry',
   'guide/backup': 'dump disaster',
-  'guide/import-export': 'CSV JSON bulk load data',
+  'guide/import-export': 'CSV JSON bulk load data unknown fields omit remove field from all documents',
   'guide/erasure': 'GDPR delete user account personal data privacy right to be forgotten',
   'guide/rate-limits': 'rate limiting throttle abuse 429 query complexity depth',
   'guide/storage': 'where is data stored database disk S3 R2',

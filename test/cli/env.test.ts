@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { command as secretCommand } from '../../cli/commands/secret.ts';
-import { checkedDomain, checkedSender, checkedSmtpUrl } from '../../cli/production/addresses.ts';
+import { checkedOrigin, checkedSender, checkedSmtpUrl } from '../../cli/production/addresses.ts';
 import { withSetting } from '../../cli/production/env-text.ts';
 import { type Deployment, productionSettings } from '../../cli/production/production-settings.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
@@ -13,7 +13,7 @@ import { root } from '../tidy/source-files.ts';
 import { runCommand } from './start-script.ts';
 
 const secret = expect.stringMatching(/^[0-9a-f]{64}$/);
-const notes: Deployment = { domain: 'app.example.org', smtpUrl: undefined, sender: undefined, packages: [] };
+const notes: Deployment = { origin: 'https://app.example.org', smtpUrl: undefined, sender: undefined, packages: [] };
 
 describe('tideline env', () => {
   function newApp(files: Readonly<Record<string, string | Buffer>>) {
@@ -98,18 +98,30 @@ describe('the settings for production', () => {
 });
 
 it.each([
-  ['bücher.example', 'xn--bcher-kva.example'],
-  ['localhost', 'localhost'],
-])('the domain %s is written as %s', (given, domain) => {
-  expect(checkedDomain(given)).toBe(domain);
+  ['bücher.example', 'https://xn--bcher-kva.example'],
+  ['localhost', 'https://localhost'],
+  ['http://localhost:8080/', 'http://localhost:8080'],
+  ['https://127.0.0.1:3043', 'https://127.0.0.1:3043'],
+])('the domain %s is written as %s', (given, origin) => {
+  expect(checkedOrigin(given)).toBe(origin);
 });
 
-it.each(['', 'app', 'https://a.org', 'a.org/x', 'a.org:8443', '*.a.org', 'a..org', '-a.org', '192.0.2.1', 'a b.org'])(
-  '%j is refused as a domain',
-  (given) => {
-    expect(() => checkedDomain(given)).toThrow(/^domain: .* give a name such as/);
-  },
-);
+it.each([
+  '',
+  'app',
+  'https://a.org',
+  'http://localhost.a.org',
+  'http://localhost:99999',
+  'a.org/x',
+  'a.org:8443',
+  '*.a.org',
+  'a..org',
+  '-a.org',
+  '192.0.2.1',
+  'a b.org',
+])('%j is refused as a domain', (given) => {
+  expect(() => checkedOrigin(given)).toThrow(/^domain: .* give a name such as/);
+});
 
 it.each(['$HOME', 'a#b', `it's "x"`, 'a\\b`c', 'p@ss:w/rd?', '100%', 'ü (!*)'])(
   'the mail password %s arrives as it was typed, and needs no quotes',

@@ -1,13 +1,15 @@
 /** Real proxies in front of a server, with the configurations of the guide. */
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { type IncomingMessage, request } from 'node:http';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { createServer, type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseEnv } from 'node:util';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
+import { productionSettings } from '../../cli/production/production-settings.ts';
 import { showing } from '../servers/answers.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { eventReader } from '../servers/event-reader.ts';
@@ -105,6 +107,32 @@ describe('behind a proxy from the guide', { timeout: 60_000 }, () => {
     await answers(port, caddy);
     await expectThrough(port, visitor);
   });
+});
+
+it("without Compose, the Next.js template's Caddyfile sends each path to its process", {
+  timeout: 60_000,
+}, async () => {
+  const [port, internalPort, pagePort] = [await freePort(), await freePort(), await freePort()];
+  const origin = `http://127.0.0.1:${port}`;
+  await using server = await openServer({ PUBLIC_URL: origin, TRUST_PROXY: '1', ACCESS: 'open' });
+  await using _ = createServer((_request, response) => response.end('the page')).listen(pagePort, '127.0.0.1');
+  const template = await readFile(join(root, 'create-tideline/template-next/Caddyfile'), 'utf8');
+  await writeFile(join(folder, 'Caddyfile'), `{\n  admin off\n}\n${template.replace(/^:8080/m, `:${internalPort}`)}`);
+  await writeFile(
+    join(folder, 'production.env'),
+    productionSettings({ origin, smtpUrl: undefined, sender: undefined, packages: [] }).text,
+  );
+  const block = withAddress(blockOf('docs/guide/deploy.md', 'sh', 'next').text, server.url);
+  const [, settings = '', args = ''] = /^(.*) caddy (.*)$/m.exec(block.replaceAll(':3000', `:${pagePort}`)) ?? [];
+  const env = { HOME: folder, ...parseEnv(settings.replaceAll(' ', '\n')) };
+
+  await using caddy = startChild(program('caddy'), args.split(' '), { cwd: folder, env });
+
+  await answers(port, caddy);
+  await expectThrough(port, { host: `127.0.0.1:${port}`, origin });
+  expect(await (await fetch(`${origin}/sign-in`)).text()).toBe('the page');
+  expect((await fetch(`http://127.0.0.1:${internalPort}/health/live`)).status).toBe(200);
+  await expect(fetch(`http://127.0.0.2:${internalPort}/health/live`)).rejects.toThrow('fetch failed');
 });
 
 it('nginx fails no request while a replica drains and closes, and moves its sockets', { timeout: 60_000 }, async () => {
