@@ -47,8 +47,8 @@ function undefinedIn(field: Field | undefined, value: unknown, above: Keys): rea
   const isContainer = Array.isArray(value) || isRecord(value);
   if (!hasMembers || !isContainer) return [];
   return Object.entries(value).flatMap(([key, member]) => {
-    // GraphQL clients add the first to answers. An export marks a value's type by a key such as $register.
-    if (key === '__typename' || key.startsWith('$')) return [];
+    // GraphQL clients add this key to each object of an answer, and it reveals nothing.
+    if (key === '__typename') return [];
     const inner = field.kind === 'list' ? field.of : memberOf(field, key);
     return inner === undefined ? [[...above, key]] : undefinedIn(inner, member, [...above, key]);
   });

@@ -179,7 +179,8 @@ it('imports what SQL and MongoDB export, and reads its own CSV back', async () =
     '{"_id":"2","number":"9007199254740993","at":"2026-03-01 10:00:00+00"}',
     '{"_id":{"$oid":"65"},"price":{"$numberDecimal":"-1E+3"},"at":{"$date":{"$numberLong":"0"}},"more":{"a":[1]}}',
   ];
-  expect(await importText('orders', lines.join('\n'))).toEqual({ code: 0, said: [] });
+  const warning = expect.stringContaining('no defined fields: "more"');
+  expect(await importText('orders', lines.join('\n'))).toEqual({ code: 0, said: [warning] });
   const documents = [
     { _id: '1', price: '1234567890.1234567891', shop: '7', name: '=1+1' },
     { _id: '2', number: { $int64: '9007199254740993' }, at: '2026-03-01T10:00:00.000Z' },
@@ -406,8 +407,10 @@ it('keeps the integer ids and the foreign keys of rows from a database or a Grap
     { id: 13, number: 2, shop: 2, shopId: 1 },
   ];
   const done = { code: 0, said: [] };
+  // The last row has the reference itself, so its shopId stays a field of its own.
+  const warned = { code: 0, said: [expect.stringContaining('no defined fields: "shopId"')] };
 
-  expect(await importText('photos', JSON.stringify(rows), { idField: 'id' })).toEqual(done);
+  expect(await importText('photos', JSON.stringify(rows), { idField: 'id' })).toEqual(warned);
   expect(await importText('photos', 'id,shop_id\n21,1\n', { idField: 'id' })).toEqual(done);
   expect(await importText('photos', '{"id":"new"}', { idField: 'id' })).toEqual(done);
   expect(await stored('photos')).toMatchObject([
