@@ -82,8 +82,9 @@ it('Two windows of the default template edit offline, and merge', { timeout: 2 *
   await recorder.shoot(1_200);
   await type(ann.page, 'Details of Buy milk', 'Oat, 2 litres');
   await like(ann.page);
-  await expectStatus(ann.page, 'Offline, 2 waiting');
   await expectNotes(ann.page, 'Buy milk♥ 1');
+  // The field saves at each pause in the typing, so a slow machine queues more mutations.
+  await expect.poll(() => ann.page.locator('[role=status]').textContent()).toMatch(/^Offline, [2-9] waiting$/);
   await recorder.shoot(1_000);
   await bob.page.getByRole('checkbox').click();
   await expectStatus(bob.page, 'Offline, 1 waiting');
