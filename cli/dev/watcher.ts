@@ -37,6 +37,14 @@ export class Watcher {
     for (const watcher of former) watcher.close();
   }
 
+  /**
+   * Call this before `follow` or `acceptEnvFiles` during a restart. These take the files' present content as known, and
+   * would so lose a save whose event has not arrived yet.
+   */
+  checkEnvFiles(): void {
+    if ([...this.#envTexts.keys()].some((path) => this.#hasNewVariables(path))) this.#note('app');
+  }
+
   /** Takes the present content of the env files as known. */
   acceptEnvFiles(): void {
     for (const path of this.#envTexts.keys()) this.#envTexts.set(path, textOf(path));

@@ -47,8 +47,8 @@ function undefinedIn(field: Field | undefined, value: unknown, above: Keys): rea
   const isContainer = Array.isArray(value) || isRecord(value);
   if (!hasMembers || !isContainer) return [];
   return Object.entries(value).flatMap(([key, member]) => {
-    // GraphQL clients add this key to each object of an answer, and it reveals nothing.
-    if (key === '__typename') return [];
+    // GraphQL clients add the first key to each object of an answer. The server refuses the second.
+    if (key === '__typename' || key === '__proto__') return [];
     const inner = field.kind === 'list' ? field.of : memberOf(field, key);
     return inner === undefined ? [[...above, key]] : undefinedIn(inner, member, [...above, key]);
   });
