@@ -5,6 +5,7 @@ const commitsByRelease: Readonly<Record<string, string>> = {
   '0.1.0': '1d97a457',
   '0.2.0': '0697735b',
   '0.3.0': '9fcc75e0',
+  '0.4.0': 'c20064ec',
 };
 
 export const isRelease = (name: string): boolean => Object.hasOwn(commitsByRelease, name);

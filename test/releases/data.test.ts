@@ -36,7 +36,7 @@ async function countAt(server: TestServer): Promise<number> {
 
 describe.each(releases())('what %s stored', (release) => {
   const large = sitesOf(release).filter((name) => name.startsWith('large-'));
-  const small = sitesOf(release).filter((name) => !/^(large|shops|default|migrated)-/.test(name));
+  const small = sitesOf(release).filter((name) => !/^(large|shops|default|migrated|till)-/.test(name));
 
   it.each(small)('opens whole, and takes writes: %s', async (name) => {
     const site = readSite(release, name);

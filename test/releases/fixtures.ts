@@ -53,6 +53,13 @@ export interface StoredDevice {
   readonly folder: Files;
 }
 
+/** The folder of a device at a spoke, and both sites at that moment. */
+export interface StoredTill {
+  readonly hub: StoredSite;
+  readonly spoke: StoredSite;
+  readonly folder: Files;
+}
+
 /** Definitions that a release served, and its schema for them. */
 export interface ServedSchema {
   readonly definitions: string;
@@ -60,6 +67,9 @@ export interface ServedSchema {
 }
 
 const here = import.meta.dirname;
+
+/** The commit of the release whose programs keep working. */
+export const lastRelease = 'c20064ec';
 
 export const releases = (): readonly string[] =>
   readdirSync(here, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
@@ -81,13 +91,15 @@ export const readSite = (release: string, name: string): StoredSite => JSON.pars
 export const readSchemas = (release: string): readonly [ServedSchema, ...ServedSchema[]] =>
   JSON.parse(unpacked(release, 'schemas'));
 
-export const hasProfile = (release: string): boolean => existsSync(pathOf(release, 'browser.json.br'));
+export const hasFixture = (release: string, name: string): boolean => existsSync(pathOf(release, `${name}.json.br`));
+
+export const hasProfile = (release: string): boolean => hasFixture(release, 'browser');
 
 export const readProfile = (release: string, app = 'browser'): StoredProfile => JSON.parse(unpacked(release, app));
 
-export const hasDevices = (release: string): boolean => existsSync(pathOf(release, 'device-plain.json.br'));
+export const readTill = (release: string): StoredTill => JSON.parse(unpacked(release, 'till'));
 
-/** @param kind `plain` or `encrypted` */
+/** @param kind one of `storageKinds` */
 export const readDevice = (release: string, kind: string): StoredDevice =>
   JSON.parse(unpacked(release, `device-${kind}`));
 

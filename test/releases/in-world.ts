@@ -8,8 +8,8 @@ import { bundle } from '../world/platform/bundles.ts';
 import type { Program } from '../world/program.ts';
 import { unpackRelease } from './running.ts';
 
-/** The releases that have a device client: 0.2.0 and 0.3.0. */
-export const deviceReleases = ['0697735b', '9fcc75e0'] as const;
+/** The releases that have a device client: 0.2.0, 0.3.0 and 0.4.0. */
+export const deviceReleases = ['0697735b', '9fcc75e0', 'c20064ec'] as const;
 
 export type DeviceRelease = (typeof deviceReleases)[number];
 

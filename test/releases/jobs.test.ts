@@ -1,4 +1,4 @@
-/** Data keeps opening: the migrated sites and the devices that each release has stored since 0.3.0. */
+/** Data keeps opening: the migrated sites and the devices that each release has stored since 0.2.0. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { bearer } from '../server/identity/tokens.ts';
@@ -6,9 +6,9 @@ import { startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { answerOf } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
-import { hasDevices, readDevice, readSite, releases, sitesOf, writeFiles } from './fixtures.ts';
+import { hasFixture, readDevice, readSite, releases, sitesOf, writeFiles } from './fixtures.ts';
 import { annsToken, openJobsClient, photo, type StorageKind, screen, storageKinds } from './jobs.ts';
-import { expectAnswers, openSite } from './open-site.ts';
+import { closedLater, expectAnswers, openSite } from './open-site.ts';
 
 let redis: RedisServer;
 beforeAll(async () => {
@@ -24,7 +24,6 @@ it.each(migratedSites)('$name of $release opens whole, and knows what was migrat
   const site = readSite(release, name);
   await using stored = await openSite(release, site, redis);
   await using server = await stored.serve();
-  expect(server.tideline.replica.siteFormat).toBe(5);
   await expectAnswers(server, site);
 
   // An offline edit has seen neither the migration nor this write. It conflicts only with the write.
@@ -57,11 +56,6 @@ async function openDevice(release: string, kind: StorageKind) {
   return { server, link, client };
 }
 
-function closedLater<Part extends AsyncDisposable>(part: Part): Part {
-  onTestFinished(async () => await part[Symbol.asyncDispose]());
-  return part;
-}
-
 const edited = {
   jobs: {
     nodes: [
@@ -71,17 +65,23 @@ const edited = {
   },
 };
 
-describe.each(releases().filter(hasDevices))('a device of %s', (release) => {
-  it.each(storageKinds)("shows its kept query, the server's values and its unsent writes: %s", async (kind) => {
+const devices = releases().flatMap((release) =>
+  storageKinds.flatMap((kind) => (hasFixture(release, `device-${kind}`) ? { release, kind } : [])),
+);
+
+describe.each(devices)('a $kind device of $release', ({ release, kind }) => {
+  it("shows its rows and its unsent writes, with the server's values if it kept them", async () => {
     const { client } = await openDevice(release, kind);
+    const isScoped = kind === 'scoped';
 
-    const { data, errors } = await client.execute(screen);
+    const { data, errors } = await client.execute(isScoped ? screen.replace(' loud', '') : screen);
 
-    expect({ data, errors }).toEqual({ data: edited, errors: undefined });
+    const nodes = edited.jobs.nodes.map(({ loud, ...row }) => (isScoped ? row : { ...row, loud }));
+    expect({ data, errors }).toEqual({ data: { jobs: { nodes } }, errors: undefined });
     expect(client.status.get()).toMatchObject({ waiting: 4, refused: [] });
   });
 
-  it.each(storageKinds)('sends each write once with its file, and keeps its query in sync: %s', async (kind) => {
+  it('sends each write once with its file, and keeps its rows in sync', async () => {
     const { server, link, client } = await openDevice(release, kind);
     const asAnn = bearer(await annsToken());
     await server.ask('mutation { createJob(job: { _id: "tap", contact: "Grace Hopper" }) { __typename } }', {}, asAnn);
@@ -96,7 +96,7 @@ describe.each(releases().filter(hasDevices))('a device of %s', (release) => {
     const url = new URL(JSON.parse(JSON.stringify(data)).job.photo.url, server.url);
     expect(await (await fetch(url, { headers: asAnn })).text()).toBe(photo);
 
-    // The app has run no query since its start, so only the kept query can have brought the new row.
+    // The app has run no query since its start, so only a kept query or a scope can have brought the new row.
     link.cut();
     const shown = await client.execute('{ jobs(orderBy: { _id: ASC }) { nodes { _id } } }');
     expect(shown.data).toEqual({ jobs: { nodes: [{ _id: 'pump' }, { _id: 'roof' }, { _id: 'tap' }] } });

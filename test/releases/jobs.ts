@@ -1,4 +1,4 @@
-/** An app of jobs, for what releases store since 0.3.0: migrated documents, and the storage of a device in Node. */
+/** An app of jobs, for what releases store since 0.2.0: migrated documents, and the storage of a device in Node. */
 import { join } from 'node:path';
 import type { Client } from '../../clients/client/api/types.ts';
 import type * as clientEntry from '../../clients/client/client.ts';
@@ -53,9 +53,10 @@ export const photo = 'the bytes of a photo';
 
 export const annsToken = (): Promise<string> => tokenOf({ sub: 'ann', iat: 0, exp: 2 ** 33 });
 
-export type StorageKind = 'plain' | 'encrypted';
+/** A `scoped` device has the option `sync`, and the others have `autoSync`. */
+export type StorageKind = 'plain' | 'encrypted' | 'scoped';
 
-export const storageKinds: readonly StorageKind[] = ['plain', 'encrypted'];
+export const storageKinds: readonly StorageKind[] = ['plain', 'encrypted', 'scoped'];
 
 interface DevicePlace {
   /** The folder of the source whose client runs. */
@@ -68,10 +69,12 @@ interface DevicePlace {
 export async function openJobsClient({ source, folder, kind, url }: DevicePlace): Promise<Client> {
   const { createClient }: typeof clientEntry = await import(join(source, 'clients/client/client.ts'));
   const { fileStorage }: typeof nodeEntry = await import(join(source, 'clients/client/node.ts'));
-  const { encryptedStorage }: typeof encryptionEntry = await import(join(source, 'clients/encryption/encryption.ts'));
-  const storage = kind === 'encrypted' ? encryptedStorage(fileStorage(folder), key) : fileStorage(folder);
   const token = await annsToken();
-  return createClient({ url: `${url}/graphql`, accessToken: () => token, storage, autoSync: true });
+  const options = { url: `${url}/graphql`, accessToken: () => token, storage: fileStorage(folder) };
+  if (kind === 'scoped') return createClient({ ...options, sync: [{ collection: 'jobs' }] });
+  if (kind === 'plain') return createClient({ ...options, autoSync: true });
+  const { encryptedStorage }: typeof encryptionEntry = await import(join(source, 'clients/encryption/encryption.ts'));
+  return createClient({ ...options, storage: encryptedStorage(options.storage, key), autoSync: true });
 }
 
 async function execute(client: Client, fields: string): Promise<void> {
@@ -79,12 +82,12 @@ async function execute(client: Client, fields: string): Promise<void> {
   if (errors) throw new Error(JSON.stringify(errors));
 }
 
-/** Leaves a kept query with the server's values, and four unsent mutations, of which one has a file. */
-export async function useDevice(client: Client, goOffline: () => void): Promise<void> {
+/** Leaves four unsent mutations, of which one has a file. With `autoSync`, it keeps a query and the server's values. */
+export async function useDevice(client: Client, kind: StorageKind, goOffline: () => void): Promise<void> {
   for (const [id, contact] of Object.entries(contacts))
     await execute(client, `createJob(job: { _id: "${id}", contact: "${contact}" })`);
   await client.synced();
-  await client.preload(screen);
+  if (kind !== 'scoped') await client.preload(screen);
   await client.synced();
   goOffline();
   await eventually('the device is offline', () => !client.status.get().isConnected);

@@ -1,7 +1,7 @@
 /**
  * `npm run fixtures -- <commit>`: installs a release in a temporary folder, runs it, and stores what it leaves behind
  * in test/releases/<commit>. If that folder exists, it only adds what is missing: a browser profile, migrated
- * sites, or the storage of devices.
+ * sites, the storage of devices, or a till.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildClientSchema, getIntrospectionQuery, printSchema } from 'graphql';
+import { adminSecret, bearer } from '../server/identity/tokens.ts';
 import { startChild } from '../servers/child.ts';
 import { startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
@@ -16,7 +17,7 @@ import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { makeProfile } from './browser-scenario.ts';
 import {
-  hasDevices,
+  hasFixture,
   hasProfile,
   pathOf,
   readFiles,
@@ -31,10 +32,10 @@ import { dumpRedis } from './redis-dump.ts';
 import * as scenario from './scenario.ts';
 import * as shops from './shops.ts';
 import { packageIn, surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
+import * as till from './till.ts';
 
 const [release = ''] = process.argv.slice(2);
 if (!/^[0-9a-f]{7,40}$/.test(release)) throw new Error('name a commit: npm run fixtures -- 2786244');
-const isNew = !existsSync(pathOf(release));
 const root = await mkdtemp(join(tmpdir(), 'tideline-release-'));
 
 const run = (command: string, args: readonly string[], environment: Environment = {}): string =>
@@ -250,7 +251,7 @@ async function device(kind: jobs.StorageKind): Promise<void> {
   await using link = await startProxy({ port: Number(new URL(server.url).port) });
   const folder = join(root, `storage-${kind}`);
   const client = await jobs.openJobsClient({ source: root, folder, kind, url: `http://127.0.0.1:${link.port}` });
-  await jobs.useDevice(client, () => link.cut()).finally(() => client.close());
+  await jobs.useDevice(client, kind, () => link.cut()).finally(() => client.close());
   const site: StoredSite = {
     madeAt: Date.now(),
     definitions: jobs.deviceDefinitions,
@@ -259,6 +260,71 @@ async function device(kind: jobs.StorageKind): Promise<void> {
     folder: await server.folderAfter('SIGTERM'),
   };
   await writePacked(release, `device-${kind}`, { site, folder: await readFiles(folder) });
+}
+
+/** The server as its admin sees it. */
+function asAdmin(server: scenario.Served): scenario.Served {
+  const ask: scenario.Served['ask'] = (query, variables) => server.ask(query, variables, bearer(adminSecret));
+  async function runAsAdmin(query: string, variables?: object) {
+    const { data, errors } = await ask(query, variables);
+    if (errors.length > 0) throw new Error(JSON.stringify(errors));
+    return data;
+  }
+  return { url: server.url, ask, run: runAsAdmin };
+}
+
+const tillSettings = { COLLECTIONS: 'till.ts', ADMIN_SECRET: adminSecret };
+
+async function tillAnswers(server: scenario.Served) {
+  const requests = till.requests.map((request) => ({ ...request, headers: bearer(adminSecret) }));
+  return { definitions: till.definitions, answers: await scenario.record(server, requests) };
+}
+
+/** A hub of format 6, its spoke with the keys of passes, and a device with a pass and reserved numbers. */
+async function linkedTill(): Promise<void> {
+  const hubSettings = { ...till.hubSettings, ADMIN_SECRET: adminSecret };
+  await using hub = await start('till-hub', { ...tillSettings, ...hubSettings });
+  await till.fillProducts(asAdmin(hub));
+  const command = ['scripts/cli.js', 'token', '--spoke', 'shop', '--sub', 'store-7'];
+  const hubToken = run(process.execPath, command, hub.settings).trim();
+  const linking = { HUB_URL: hub.url, HUB_TOKEN: hubToken };
+  await using spoke = await start('till-spoke', { ...tillSettings, ...till.settings, ...linking });
+  await says(asAdmin(spoke), till.products, 'tea');
+
+  await using link = await startProxy({ port: Number(new URL(spoke.url).port) });
+  const folder = join(root, 'storage-till');
+  const place = { source: root, folder, url: `http://127.0.0.1:${link.port}` };
+  const client = await till.openTill({ ...place, accessToken: jobs.annsToken });
+  await till.useTill(client, () => link.cut()).finally(() => client.close());
+  await says(asAdmin(hub), till.receipts, 'sent');
+
+  const stored = async (server: typeof hub, settings: Environment) => ({
+    madeAt: Date.now(),
+    settings: { ...settings, ADMIN_SECRET: adminSecret },
+    ...(await tillAnswers(server)),
+    folder: await server.folderAfter('SIGTERM'),
+  });
+  await writePacked(release, 'till', {
+    spoke: { ...(await stored(spoke, till.settings)), hubToken },
+    hub: await stored(hub, hubSettings),
+    folder: await readFiles(folder),
+  });
+}
+
+/** A snapshot and a log of format 6. */
+async function tillOnRedis(): Promise<void> {
+  await using redis = await startRedis();
+  await using server = await start('till', { ...tillSettings, ...till.settings, REDIS_URL: redis.url });
+  const admin = asAdmin(server);
+  await till.fillProducts(admin);
+  await scenario.lengthenLog(admin);
+  await snapshotIn(redis);
+  await admin.run(till.sale(1, 0));
+  const site = { settings: { ...till.settings, ADMIN_SECRET: adminSecret }, ...(await tillAnswers(server)) };
+  const folder = await server.folderAfter('SIGTERM');
+  const dump = await dumpRedis(redis.client);
+  await save('till-redis', { ...site, redis: dump });
+  await save('till-replica', { ...site, redis: dump, folder });
 }
 
 /** @returns none if the release refuses the definitions */
@@ -270,11 +336,8 @@ async function schemasOf(definitions: string): Promise<readonly ServedSchema[]> 
   return [{ definitions, sdl: printSchema(buildClientSchema(introspection)) }];
 }
 
-/** The first release has no program `tideline`, but scripts of the same names. */
 function commands(): readonly string[] {
-  const program = 'dist/scripts/main.js';
-  if (!existsSync(join(root, program)))
-    return ['import', 'export'].flatMap((name) => surfaceOfCommand(name, run('npm', ['run', name, '--', '--help'])));
+  const program = 'dist/cli/main.js';
   const [, listed = ''] = run(process.execPath, [program, '--help']).split(/\nCommands:\n|\n {2}help /);
   return Array.from(listed.matchAll(/^ {2}([a-z-]+)/gm)).flatMap(([, name = '']) =>
     surfaceOfCommand(name, run(process.execPath, [program, name, '--help'])),
@@ -282,7 +345,7 @@ function commands(): readonly string[] {
 }
 
 async function serverFixtures(): Promise<void> {
-  await mkdir(pathOf(release));
+  await mkdir(pathOf(release), { recursive: true });
   const sample = await readFile(join(root, 'collections.ts'), 'utf8');
   await writePacked(release, 'schemas', [...(await schemasOf(sample)), ...(await schemasOf(scenario.takenNames))]);
   using types = new ExportedTypes(root);
@@ -304,15 +367,18 @@ try {
   run('tar', ['-xf', 'release.tar']);
   run('npm', ['ci', '--ignore-scripts', '--prefer-offline']);
   run(process.execPath, ['scripts/build.js']);
-  if (isNew) await serverFixtures();
+  if (!hasFixture(release, 'site-default-conflict')) await serverFixtures();
   const has = (path: string) => existsSync(join(root, path));
   if (has('replica/migration') && !sitesOf(release).includes('migrated-redis')) await migratedSites();
-  if (has('clients/encryption') && !hasDevices(release)) for (const kind of jobs.storageKinds) await device(kind);
+  const kinds = has('clients/encryption') ? jobs.storageKinds : has('clients/client') ? (['scoped'] as const) : [];
+  for (const kind of kinds) if (!hasFixture(release, `device-${kind}`)) await device(kind);
+  if (has('server/passes') && !hasFixture(release, 'till')) {
+    await writeFile(join(root, tillSettings.COLLECTIONS), till.definitions);
+    await tillOnRedis();
+    await linkedTill();
+  }
   if (has('clients/tanstack-db') && !hasProfile(release))
     await writePacked(release, 'browser', await makeProfile(root, (settings) => start('browser', settings)));
-} catch (error) {
-  if (isNew) await rm(pathOf(release), { recursive: true, force: true });
-  throw error;
 } finally {
   await rm(root, { recursive: true });
 }

@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { restore } from '../../cli/site/restore.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { openSystem, type System } from '../../server/system.ts';
@@ -43,4 +43,9 @@ export async function expectAnswers(server: TestServer, { answers }: StoredSite)
     const answer = await server.ask(query, variables, headers);
     expect([answer.errors, answer.data], query).toEqual([[], data]);
   }
+}
+
+export function closedLater<Part extends AsyncDisposable>(part: Part): Part {
+  onTestFinished(async () => await part[Symbol.asyncDispose]());
+  return part;
 }

@@ -1,22 +1,30 @@
-/** Runs the source of a release from this clone's history, with today's packages. */
-import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+/** Runs the source of a release from this clone's history, on the packages of its own lock file. */
+import { execFile, execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { copyFile, mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { startChild } from '../servers/child.ts';
 import { program } from '../servers/programs.ts';
 import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
 
-/** The packages that a release cannot use in today's version, with the alias of an older one. */
-const olderPackages: Readonly<Record<string, string>> = { fresh: 'fresh-2' };
-
-async function linkPackages(folder: string): Promise<void> {
-  const installed = join(root, 'node_modules');
-  await mkdir(folder);
-  for (const name of await readdir(installed))
-    await symlink(join(installed, olderPackages[name] ?? name), join(folder, name), 'junction');
+/** Installs the packages of the release's lock file once. Test files may do so at the same time. @returns their folder */
+async function packagesOf(release: string, source: string): Promise<string> {
+  const cached = join(root, 'node_modules/.releases', release);
+  if (!existsSync(cached)) {
+    await mkdir(dirname(cached), { recursive: true });
+    const cwd = await mkdtemp(`${cached}-`);
+    for (const name of ['package.json', 'package-lock.json']) await copyFile(join(source, name), join(cwd, name));
+    await promisify(execFile)('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--include=dev'], { cwd });
+    await rename(cwd, cached).catch(async (error) => {
+      if (error.code !== 'ENOTEMPTY') throw error;
+      await rm(cwd, { recursive: true });
+    });
+  }
+  return join(cached, 'node_modules');
 }
 
 /** @returns a temporary folder, which the caller removes */
@@ -24,7 +32,7 @@ export async function unpackRelease(release: string): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   execFileSync(program('git'), ['archive', '--output', join(cwd, 'release.tar'), release], { cwd: root });
   execFileSync('tar', ['-xf', 'release.tar'], { cwd });
-  await linkPackages(join(cwd, 'node_modules'));
+  await symlink(await packagesOf(release, cwd), join(cwd, 'node_modules'), 'junction');
   return cwd;
 }
 
