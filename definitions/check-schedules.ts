@@ -54,7 +54,6 @@ function checkSchedule(name: string, source: unknown): ScheduleDefinition {
   return {
     name,
     pattern: `${pattern} ${timeZone}`,
-    warning: warningOf(pattern),
     runsAt: checkRunsAt(options.runsAt, 'hub'),
     run,
     timeoutMilliseconds: timeoutSeconds * 1_000,
@@ -63,16 +62,11 @@ function checkSchedule(name: string, source: unknown): ScheduleDefinition {
   };
 }
 
-/**
- * Reads the pattern of a setting, in UTC. Unlike in a schedule, a pattern of another dialect is refused.
- * @throws {DefinitionError}
- */
-export function parseCronPattern(pattern: string): Pick<ScheduleDefinition, 'pattern' | 'dueAfter'> {
-  const dueAfter = dueAfterBy(cronOf(pattern, 'UTC'));
-  const foreign = foreignMeaning(pattern);
-  if (foreign !== undefined) throw new DefinitionError(`its pattern ${foreign}: ${patternRemedy}`);
-  return { pattern: `${pattern} UTC`, dueAfter };
-}
+/** Reads the pattern of a setting, in UTC. @throws {DefinitionError} */
+export const parseCronPattern = (pattern: string): Pick<ScheduleDefinition, 'pattern' | 'dueAfter'> => ({
+  pattern: `${pattern} UTC`,
+  dueAfter: dueAfterBy(cronOf(pattern, 'UTC')),
+});
 
 const dueAfterBy = (cron: Cron) => (time: number) => cron.nextRun(new Date(time))?.getTime();
 
@@ -83,20 +77,15 @@ const zoneOf = (timezone: string) => (timezone === 'UTC' ? { utcOffset: 0 } : { 
 function cronOf(pattern: string, timezone: string): Cron {
   const refusal = (problem: string) => new DefinitionError(`its pattern ${problem}: ${patternRemedy}`);
   const validation = Cron.validate(pattern, zoneOf(timezone));
+  const foreign = foreignMeaning(pattern);
   if (!validation.valid)
-    throw refusal(foreignMeaning(pattern) ?? `is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
+    throw refusal(foreign ?? `is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
+  if (foreign !== undefined) throw refusal(`${foreign}, so it would run as '${pattern.replaceAll('?', '*')}'`);
   // croner takes an instant, too.
   if (pattern.includes(':')) throw refusal('is an instant');
   const cron = new Cron(pattern, zoneOf(timezone));
   if (cron.nextRun(new Date(0)) === null) throw refusal('is never due');
   return cron;
-}
-
-/** Released programs have such patterns, so a refusal would stop their servers. */
-function warningOf(pattern: string): string | undefined {
-  const foreign = foreignMeaning(pattern);
-  if (foreign === undefined) return undefined;
-  return `its pattern ${foreign}. It runs as '${pattern.replaceAll('?', '*')}': write that to keep these times, or ${patternRemedy}`;
 }
 
 /** Why a pattern of another dialect would be due at other times here. croner reads `?` as `*` in any place. */

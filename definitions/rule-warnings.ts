@@ -15,7 +15,7 @@ import {
 
 /** One sentence for each cause, with its remedy. */
 export function ruleWarnings(definitions: Definitions): readonly string[] {
-  const { collections, otherRules, schedules = [] } = definitions;
+  const { collections, otherRules } = definitions;
   const memberships = membershipsIn(collections);
   return [
     ...collections.flatMap(({ name, access = noRules, fieldRules }) =>
@@ -27,7 +27,6 @@ export function ruleWarnings(definitions: Definitions): readonly string[] {
     ...warningsOf({ access: otherRules }).map((text) => `otherCollections: ${text}`),
     ...unsharedTargets(definitions),
     ...syncedSecrets(definitions),
-    ...schedules.flatMap(({ name, warning }) => (warning ? [`schedule ${JSON.stringify(name)}: ${warning}`] : [])),
   ];
 }
 

@@ -7,8 +7,6 @@ export interface ScheduleDefinition {
   readonly name: string;
   /** With its time zone, for operators. */
   readonly pattern: string;
-  /** Why the pattern may be due at other times than its author means. */
-  readonly warning?: string | undefined;
   readonly runsAt: RunsAt;
   readonly run: Callback;
   readonly timeoutMilliseconds: number;

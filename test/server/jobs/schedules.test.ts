@@ -2,7 +2,6 @@ import { describe, expect, it, vi } from 'vitest';
 import { scheduleLimits } from '../../../common/limits/jobs.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, counter, defineCollections, type ScheduleTools, schedule } from '../../../definitions/language.ts';
-import { ruleWarnings } from '../../../definitions/rule-warnings.ts';
 import type { ScheduleOptions } from '../../../definitions/schedule-language.ts';
 import { quiet } from '../../replica/replicas.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
@@ -195,18 +194,17 @@ describe('the definition of a schedule', () => {
   });
 
   it.each([
-    ['0 12 * * ? *', '2026-01-01T00:12Z', /ends with a year, as at AWS.* runs as '0 12 \* \* \* \*'/],
-    ['0 10 ? * 2 *', '2026-02-01T00:10Z', /ends with a year, as at AWS/],
-    ['0 ? * * *', '2026-01-01T01:00Z', /^schedule "job": its pattern has \? in another place/],
-  ])('keeps the times that 1d97a457 gave %s, with a warning', (pattern, due, warning) => {
-    const definitions = checked(schedule(pattern, () => {}));
-
-    expect(definitions.schedules?.[0]?.dueAfter(Date.parse('2026-01-01T00:00Z'))).toBe(Date.parse(due));
-    expect(ruleWarnings(definitions)).toEqual([expect.stringMatching(warning)]);
+    ['0 12 * * ? *', /ends with a year, as at AWS.* would run as '0 12 \* \* \* \*'/],
+    ['0 10 ? * 2 *', /ends with a year, as at AWS/],
+    ['0 ? * * *', /^schedule "job": its pattern has \? in another place/],
+  ])('refuses %s, which means other times in the dialect that it comes from', (pattern, problem) => {
+    expect(() => checked(schedule(pattern, () => {}))).toThrow(problem);
   });
 
-  it('gets no warning for ? as the weekday', () => {
-    expect(ruleWarnings(checked(schedule('0 12 * * ?', () => {})))).toEqual([]);
+  it('takes ? as the weekday', () => {
+    const [job] = checked(schedule('0 12 * * ?', () => {})).schedules ?? [];
+
+    expect(job?.dueAfter(Date.parse('2026-01-01T00:00Z'))).toBe(Date.parse('2026-01-01T12:00Z'));
   });
 
   it.each([
