@@ -77,11 +77,12 @@ export async function createTideline({
   ...options
 }: TidelineOptions): Promise<Required<EmbeddedTideline>> {
   try {
+    const unknown = unknownOptions(options);
+    if (unknown.length > 0) throw new ConfigurationError(unknown);
     const configuration = readOptions(options, process.cwd(), existsSync);
     const machine = openSystem(configuration.logLevel);
     const environment = options.env === undefined ? machine.environment : { ...machine.environment, ...options.env };
     const system = { ...machine, environment, logger: logger ?? machine.logger };
-    for (const line of unknownOptions(options)) system.logger.warn({}, line);
     const definitions = await definitionsOf(collections, options.env);
     const tideline = await openTideline(configuration, definitions, system);
     const { ready, drain, reauthenticate, close } = tideline;

@@ -55,7 +55,7 @@ export function readOptions(
   return readCommonSettings(source, { isOnLoopback: false, hasTls: false });
 }
 
-/** A line for each option that does not exist. They are no faults, as released programs may pass any. */
+/** A fault for each option that does not exist: a misspelt one could leave a server without its key or its Redis. */
 export function unknownOptions(options: object): readonly string[] {
   const known = [
     'authenticate',
@@ -67,7 +67,7 @@ export function unknownOptions(options: object): readonly string[] {
     if (value === undefined || known.includes(name)) return [];
     const nearest = closest(name, known);
     const remedy = distance(name, nearest) <= 2 ? `did you mean ${nearest}?` : 'remove it';
-    return [`the option ${JSON.stringify(name)} does not exist, and has no effect: ${remedy}`];
+    return [`the option ${JSON.stringify(name)} does not exist: ${remedy}`];
   });
 }
 

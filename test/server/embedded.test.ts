@@ -71,14 +71,15 @@ describe('the options', () => {
     await expect(open({ collections: { ...invalid } })).rejects.toMatchObject({ code: 'DEFINITION' });
   });
 
-  it('that do not exist are named in the log, with the one that may be meant', async () => {
-    const warn = vi.fn();
+  it('that do not exist are refused, with the one that may be meant', async () => {
     const mistyped: object = { redisURL: 'redis://127.0.0.1:1', port: 4001, unset: undefined };
-    await (await open({ ...mistyped, logger: { ...logger, warn } })).close();
-    expect(warn.mock.calls.map(([, line]) => line)).toEqual([
-      'the option "redisURL" does not exist, and has no effect: did you mean redisUrl?',
-      'the option "port" does not exist, and has no effect: remove it',
-    ]);
+    await expect(open(mistyped)).rejects.toMatchObject({
+      code: 'CONFIGURATION',
+      faults: [
+        'the option "redisURL" does not exist: did you mean redisUrl?',
+        'the option "port" does not exist: remove it',
+      ],
+    });
   });
 
   it('need no collections, as a server needs no definitions', async () => {
