@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The command `tideline`. It loads only the subcommand that runs: a server needs many packages, and `--help` none. */
+import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { allowSlowHandshakesInProcess } from '../common/http/handshakes.ts';
 import { envFilesIn } from '../server/config/app-files.ts';
@@ -90,7 +91,7 @@ async function readArguments(): Promise<readonly string[]> {
 
 /** The check of an env file needs the table of settings, which imports parts of the server. */
 async function loadAnyEnvFiles(): Promise<void> {
-  if (envFilesIn(process.env, process.cwd()).length === 0) return;
+  if (!process.env.TIDELINE_DOTENV && !envFilesIn(process.env, process.cwd()).some(existsSync)) return;
   const { loadEnvFiles } = await import('../server/config/env-files.ts');
   loadEnvFiles();
 }

@@ -46,10 +46,9 @@ function fail(error: unknown, configuration?: ProcessConfiguration, other?: Erro
   process.exit(1);
 }
 
-const { configuration, importFile, warning } = await configure();
+const { configuration, importFile } = await configure();
 const system = openSystem(configuration.logLevel);
 const { logger } = system;
-if (warning !== undefined) logger.warn({}, warning);
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
   process.on(event, (err: unknown) => {
     const message = 'an uncaught error ends the process';

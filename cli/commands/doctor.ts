@@ -25,14 +25,13 @@ export const command = new Command('doctor')
   )
   .addOption(urlOption())
   .action(async ({ url }: { readonly url: string }) => {
-    const { configuration, importFile, warning } = await loadApp(process.env, process.cwd());
+    const { configuration, importFile } = await loadApp(process.env, process.cwd());
     console.log(`${signs.good} Node ${process.versions.node}`);
     let faults = 0;
     const show = ({ kind, text }: Finding) => {
       console.log(`${signs[kind]} ${text}`);
       if (kind === 'fault') faults += 1;
     };
-    if (warning !== undefined) show(advice(warning));
     const definitions = await loadDefinitions(configuration.definitionsFile, importFile);
     for (const finding of await diagnose(configuration, definitions, process.env)) show(finding);
     for (const finding of await diagnoseSchema(definitions)) show(finding);

@@ -20,7 +20,6 @@ import { openSystem } from '../../server/system.ts';
 import { withinTime } from '../../server/traffic/within-time.ts';
 import { sdlOf } from '../site/schema-file.ts';
 import type { Failed, Loaded, OutlinedCollection, Start, Started } from './messages.ts';
-import { say } from './say.ts';
 
 interface LoadedApp {
   readonly definitionsFile: string | undefined;
@@ -40,8 +39,7 @@ export class AppServer {
 
   async load(): Promise<Loaded | Failed> {
     try {
-      const { definition, warning, ...file } = await loadServerFile(process.env, process.cwd());
-      if (warning !== undefined) say(warning);
+      const { definition, ...file } = await loadServerFile(process.env, process.cwd());
       const importFile = file.importFile ?? (await openImporter());
       const definitionsFile = definitionsFileIn(process.env, process.cwd());
       const definitions = await loadDefinitions(definitionsFile, importFile);

@@ -23,7 +23,7 @@ export function appEnvironment(secrets: readonly string[]): Environment {
 
 /** While the app's code loads, nobody knows yet whether it has a sign-in. If it has, it needs PUBLIC_URL right then. */
 export function environmentToLoad(app: Environment, pageUrl: string | undefined): Environment {
-  const hasConfig = findServerFile(app, process.cwd()).kind === 'found';
+  const hasConfig = findServerFile(app, process.cwd()) !== undefined;
   if (!hasConfig || pageUrl === undefined || app.PUBLIC_URL) return app;
   // A public URL closes GraphiQL by default, although only this machine reaches the server.
   const graphiql = isLoopback(app.HOST || 'localhost') ? { INTROSPECTION: app.INTROSPECTION || 'everyone' } : {};

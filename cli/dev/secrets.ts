@@ -1,7 +1,7 @@
 /** Makes the secrets that an app needs in development, and stores them so that sessions survive a restart. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { envFilesIn, localEnvFile } from '../../server/config/app-files.ts';
+import { envFilesIn, findServerFile, localEnvFile } from '../../server/config/app-files.ts';
 import { withEnvFiles } from '../../server/config/env-files.ts';
 import type { Environment } from '../../server/config/kinds.ts';
 import { newSecret } from '../production/secret.ts';
@@ -13,11 +13,11 @@ const temporaryMark = '# tideline dev removes the next line once the server has 
 
 /**
  * @param mark a comment for the line above the secret
- * @returns the environment as it is if it has the secret, or if commands in this folder do not read `.env.local`
+ * @returns the environment as it is if it has the secret, or if this folder is no place to store one
  */
 export function withSecret(environment: Environment, name: string, mark = ''): Environment {
   const path = resolve(localEnvFile);
-  if (environment[name] || !envFilesIn(process.env, process.cwd()).includes(path)) return environment;
+  if (environment[name] || !isPlaceForSecrets(path)) return environment;
   // An empty variable of the real environment would win over the file at each start.
   if (process.env[name] !== undefined) return environment;
   // The caller may have read the environment while an editor had emptied a file to save it.
@@ -29,6 +29,10 @@ export function withSecret(environment: Environment, name: string, mark = ''): E
   say(`${localEnvFile} has a new ${name} for development: keep that file out of version control`);
   return { ...environment, [name]: secret };
 }
+
+/** Without tideline.config.ts, the folder may be another program's, whose version control would take the file. */
+const isPlaceForSecrets = (path: string): boolean =>
+  findServerFile({}, process.cwd()) !== undefined && envFilesIn(process.env, process.cwd()).includes(path);
 
 export const withAdminSecret = (environment: Environment): Environment =>
   withSecret(environment, 'ADMIN_SECRET', temporaryMark);

@@ -2,7 +2,7 @@
  * Finds an app's files: its definitions, its tideline.config.ts and its env files. Every command runs this at its
  * start, so it imports nothing of the server.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Environment } from './kinds.ts';
 
@@ -22,36 +22,29 @@ export function definitionsFileIn(
 
 export const serverFileName = 'tideline.config.ts';
 
-export type ServerFile =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'found'; readonly path: string }
-  /** Apps of earlier releases may use the name for a file of their own, which the server must not run. */
-  | { readonly kind: 'foreign'; readonly path: string };
-
-/** Looks beside the definitions, or in `folder` if there are none. */
-export function findServerFile(environment: Environment, folder: string): ServerFile {
+/** The folder of the definitions, or `folder` if there are none. */
+function appFolderIn(environment: Environment, folder: string): string {
   const definitionsFile = definitionsFileIn(environment, folder);
-  const path = join(definitionsFile === undefined ? folder : dirname(definitionsFile), serverFileName);
-  if (path === definitionsFile || !existsSync(path)) return { kind: 'none' };
-  const callsDefineServer = readFileSync(path, 'utf8').includes('defineServer');
-  return { kind: callsDefineServer ? 'found' : 'foreign', path };
+  return definitionsFile === undefined ? folder : dirname(definitionsFile);
+}
+
+/** @returns undefined if the app has none */
+export function findServerFile(environment: Environment, folder: string): string | undefined {
+  const path = join(appFolderIn(environment, folder), serverFileName);
+  return path !== definitionsFileIn(environment, folder) && existsSync(path) ? path : undefined;
 }
 
 /** Holds the secrets of one machine, and stays out of version control. */
 export const localEnvFile = '.env.local';
 
 /**
- * @returns absolute paths, of which a later file wins. None without tideline.config.ts: the `.env` of such a folder may
- * belong to another program, whose PORT must not move the server
+ * The usual files lie beside the definitions or in `folder`. Both count, because a key in an unread file would leave
+ * the server open.
+ * @returns absolute paths, of which a later file wins
  */
 export function envFilesIn(environment: Environment, folder: string): readonly string[] {
   const named = environment.TIDELINE_DOTENV;
   if (named) return [resolve(folder, named)];
-  if (findServerFile({}, folder).kind !== 'found') return [];
-  return usualEnvFilesIn(folder);
+  const folders = new Set([appFolderIn(environment, folder), folder].map((one) => resolve(one)));
+  return [...folders].flatMap((one) => [join(one, '.env'), join(one, localEnvFile)]);
 }
-
-export const usualEnvFilesIn = (folder: string): readonly string[] => [
-  join(folder, '.env'),
-  join(folder, localEnvFile),
-];

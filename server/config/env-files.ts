@@ -1,11 +1,10 @@
 /** Reads the env files of an app, which give the variables that the real environment lacks. */
-import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { ConfigurationError } from '../../common/errors.ts';
-import { envFilesIn, usualEnvFilesIn } from './app-files.ts';
+import { envFilesIn } from './app-files.ts';
 import type { Environment } from './kinds.ts';
-import { variableNames } from './settings.ts';
 import { lostSettings } from './settings-file.ts';
 
 /** @throws {ConfigurationError} a named file is missing, or a line with a setting cannot be read */
@@ -23,39 +22,21 @@ export function loadEnvFiles(): void {
   for (const [name, value] of Object.entries(withEnvFiles(process.env, process.cwd()))) process.env[name] ??= value;
 }
 
-/** Other programs have variables of these names, too. */
-const commonNames: readonly string[] = ['PORT', 'HOST'];
-
-/** For a folder without tideline.config.ts: a key in an unread file would silently leave the server open. */
-export function unreadSettingsWarning(environment: Environment, folder: string): string | undefined {
-  if (environment.TIDELINE_DOTENV) return undefined;
-  const missing = variableNames.filter((name) => environment[name] === undefined && !commonNames.includes(name));
-  for (const path of usualEnvFilesIn(folder).filter(isReadableFile)) {
-    const variables = parseEnv(readFileSync(path, 'utf8'));
-    const unread = missing.filter((name) => name in variables);
-    if (unread.length === 0) continue;
-    const file = basename(path);
-    return `${file} sets ${unread.join(', ')}, but is read only beside a tideline.config.ts: add one, or pass --dotenv ${file}`;
-  }
-  return undefined;
-}
-
-/** The file of another program may belong to another user, which must not stop the server. */
-function isReadableFile(path: string): boolean {
-  try {
-    accessSync(path, constants.R_OK);
-    return isFile(path);
-  } catch {
-    return false;
-  }
-}
-
 /** Python's virtual environments are often folders called `.env`. */
 const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
 
 function variablesOf(path: string): object {
-  const bytes = readFileSync(path);
+  const bytes = bytesOf(path);
   const faults = lostSettings(bytes, basename(path));
   if (faults.length > 0) throw new ConfigurationError(faults);
   return parseEnv(bytes.toString());
+}
+
+function bytesOf(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const remedy = 'let this user read it, or name another env file with --dotenv';
+    throw new ConfigurationError([`${path} cannot be read (${String(error)}): ${remedy}`]);
+  }
 }

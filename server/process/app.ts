@@ -7,7 +7,6 @@ import { describeFailure } from '../../definitions/error-place.ts';
 import { findServerFile } from '../config/app-files.ts';
 import { type ProcessConfiguration, readConfiguration } from '../config/configuration.ts';
 import { checkedServerDefinition, type ServerDefinition } from '../config/define-server.ts';
-import { unreadSettingsWarning } from '../config/env-files.ts';
 import type { Environment } from '../config/kinds.ts';
 
 interface LoadedFile {
@@ -15,7 +14,6 @@ interface LoadedFile {
   readonly definition?: ServerDefinition;
   /** Has run tideline.config.ts. The definitions must go through it too, so that both see the same `auth` object. */
   readonly importFile?: ImportFile;
-  readonly warning?: string | undefined;
 }
 
 export interface App extends LoadedFile {
@@ -30,13 +28,10 @@ export async function loadApp(environment: Environment, folder: string): Promise
 
 /** Runs tideline.config.ts, if the app has one. @throws {ConfigurationError} */
 export async function loadServerFile(environment: Environment, folder: string): Promise<LoadedFile> {
-  const file = findServerFile(environment, folder);
-  if (file.kind === 'none') return { warning: unreadSettingsWarning(environment, folder) };
-  if (file.kind === 'foreign') {
-    return { warning: `${file.path} is not loaded, as it does not call defineServer from 'tideline/server'` };
-  }
+  const path = findServerFile(environment, folder);
+  if (path === undefined) return {};
   const importFile = await openImporter({ 'tideline/server': await import('../embedded.ts') });
-  return { definition: await loadServerDefinition(file.path, importFile), importFile };
+  return { definition: await loadServerDefinition(path, importFile), importFile };
 }
 
 /** @throws {ConfigurationError} */

@@ -252,7 +252,7 @@ describe('env files', { timeout: 120_000 }, () => {
     'production.env': 'A=production\nPORT=0',
   };
 
-  it('are read by the commands and the server, unless the folder has no tideline.config.ts', async () => {
+  it('are read by the commands and the server, also without tideline.config.ts', async () => {
     await using folder = await temporaryFolder();
     await writeFiles(folder.path, files);
     async function expectToSay(args: readonly string[], text: string): Promise<void> {
@@ -265,10 +265,10 @@ describe('env files', { timeout: 120_000 }, () => {
     await expectToSay([cli, '--dotenv', 'production.env'], 'read production undefined real');
     await expectToSay([cli, 'print-schema', '--dotenv=production.env'], 'read production undefined real');
     await expectToSay([cli, 'print-schema', '--dotenv', 'other.env'], '--dotenv: there is no file');
+    await rm(join(folder.path, 'tideline.config.ts'));
+    await expectToSay([cli, 'print-schema'], 'read env local real');
     await writeFiles(folder.path, { '.env': '\uFEFFPORT=1' });
     await expectToSay([cli, 'print-schema'], 'PORT: Node does not read line 1 of .env: save the file without a byte');
-    await rm(join(folder.path, 'tideline.config.ts'));
-    await expectToSay([cli, 'print-schema'], 'read undefined undefined real');
   });
 });
 

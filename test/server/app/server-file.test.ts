@@ -1,6 +1,7 @@
 /** tideline.config.ts, as a server process loads it. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { withEnvFiles } from '../../../server/config/env-files.ts';
 import { loadApp } from '../../../server/process/app.ts';
 import { startServer } from '../../servers/tideline.ts';
 import { appFolder } from './app-folder.ts';
@@ -53,22 +54,18 @@ it.each([
   await expect(loading).rejects.toThrow(`${join(folder, 'tideline.config.ts')}: `);
 });
 
-it('does not run a file that an older app has under that name, and says so', async () => {
-  const folder = await appFolder({ 'tideline.config.ts': "throw new Error('it ran');" });
+it('refuses a file of that name that defines no server, unless it has the definitions', async () => {
+  const folder = await appFolder({ 'tideline.config.ts': 'export default {};' });
 
-  expect((await loadApp({}, folder)).warning).toContain('is not loaded, as it does not call defineServer');
-  expect((await loadApp({ COLLECTIONS: 'tideline.config.ts' }, folder)).warning).toBeUndefined();
+  await expect(loadApp({}, folder)).rejects.toThrow('export default defineServer({ … })');
+  expect(await loadApp({ COLLECTIONS: 'tideline.config.ts' }, folder)).not.toHaveProperty('definition');
 });
 
-it('says that the settings in an env file are not read without it, since a key there would protect nothing', async () => {
-  const secret = 's'.repeat(32);
-  const folder = await appFolder({ '.env': `PORT=3000\nJWT_SECRET=${secret}\n` });
+it('reads the env files without it, in the working directory and beside the definitions', async () => {
+  const app = await appFolder({ '.env': 'A=app\nB=app\nC=app', '.env.local': 'B=local' });
+  const working = await appFolder({ '.env': 'C=working' });
+  const COLLECTIONS = join(app, 'collections.ts');
 
-  const { configuration, warning } = await loadApp({}, folder);
-
-  expect(configuration.port).toBe(4000);
-  expect(warning).toBe(
-    '.env sets JWT_SECRET, but is read only beside a tideline.config.ts: add one, or pass --dotenv .env',
-  );
-  expect((await loadApp({ JWT_SECRET: secret }, folder)).warning).toBeUndefined();
+  expect(withEnvFiles({ A: 'real' }, app)).toEqual({ A: 'real', B: 'local', C: 'app' });
+  expect(withEnvFiles({ COLLECTIONS }, working)).toEqual({ COLLECTIONS, A: 'app', B: 'local', C: 'working' });
 });
