@@ -17,6 +17,9 @@ const firstAttribute = /^\{\s*"Items?"\s*:\s*(?:\[\s*)?\{\s*"[^"]+"\s*:\s*\{\s*"
 /** @param start of a file */
 export const looksLikeDynamoDb = (start: string): boolean => firstAttribute.test(start);
 
+/** Whether a file's start is too short for `looksLikeDynamoDb`, which needs the names of three members. */
+export const mayBecomeDynamoDb = (start: string): boolean => /^\{(?:[^:]*|\s*"Items?"\s*(?::[^:]*){1,2})$/.test(start);
+
 /** Whether a file begins as the output of `aws dynamodb scan` or `query` does, which has its items in `Items`. */
 export const isScanOutput = (start: string): boolean =>
   /^\{\s*"(?:Items"\s*:\s*\[|(?:Scanned)?Count"\s*:\s*\d|(?:ConsumedCapacity|LastEvaluatedKey|\$metadata)")/.test(

@@ -9,7 +9,7 @@ import { headingOf } from '../formats/csv/csv-header.ts';
 import { isBlank } from '../formats/csv/csv-rows.ts';
 import { csvTable, type Table } from '../formats/csv/csv-table.ts';
 import { decode, encodingOf, guessEncoding, shownEncoding } from '../formats/decoding.ts';
-import { isScanOutput, looksLikeDynamoDb } from '../formats/dynamodb.ts';
+import { isScanOutput, looksLikeDynamoDb, mayBecomeDynamoDb } from '../formats/dynamodb.ts';
 import { jsonDocuments } from '../formats/json-documents.ts';
 import { refuseSql } from '../formats/sql-dumps.ts';
 import type { Sheet } from '../formats/workbook/sheet.ts';
@@ -53,20 +53,17 @@ export async function readKeys(source: Content, stopped: AbortSignal): Promise<R
 }
 
 /** @returns undefined for a table without rows */
-async function opened(source: Content, reading: Reading): Promise<DocumentFile | Table | undefined> {
+async function opened(source: Content, given: Reading): Promise<DocumentFile | Table | undefined> {
+  const { head, all } = await peek(source.read(), (bytes) => tellsFormat(bytes, given));
+  const isDynamoDb = given.format === undefined && looksLikeDynamoDb(startOf(head, given));
+  const reading: Reading = isDynamoDb ? { ...given, format: 'dynamodb' } : given;
   if (reading.owners !== undefined && reading.format !== 'dynamodb')
     throw new Error('--owners needs --format dynamodb');
-  // DynamoDB's kinds of files differ in their first member.
-  const telling = reading.format === 'dynamodb' ? /:[^!-~]*[!-~]./s : /[!-~][^!-~]*[!-~]./s;
-  const isEnough = (head: Uint8Array) =>
-    head.length >= commandLimits.importPeekBytes || (head.length >= 4 && telling.test(latin1Of(head)));
-  const { head, all } = await peek(source.read(), isEnough);
   if (isZip(head)) return workbookTable(await source.sheetsOf(all), reading);
   if (reading.format === undefined && !tablePath.test(source.path))
     refuseSql(new TextDecoder(shownEncoding(head)).decode(head).trimStart());
-  const marked = encodingOf(head);
-  const named = reading.encoding ?? marked;
-  const start = new TextDecoder(named).decode(head).trimStart();
+  const named = reading.encoding ?? encodingOf(head);
+  const start = startOf(head, reading);
   if ((reading.format ?? formatOf(start, source.path)) !== 'csv')
     return jsonFile(decode(all, named ?? 'utf-8'), start, reading);
   await source.keep(all);
@@ -74,10 +71,19 @@ async function opened(source: Content, reading: Reading): Promise<DocumentFile |
   return csvTable(() => decode(source.read(), encoding), reading);
 }
 
+const startOf = (head: Uint8Array, { encoding = encodingOf(head) }: Reading): string =>
+  new TextDecoder(encoding).decode(head).trimStart();
+
+/** A pipe may be slow, so the import waits for no more bytes than it needs. */
+function tellsFormat(head: Uint8Array, reading: Reading): boolean {
+  if (head.length >= commandLimits.importPeekBytes) return true;
+  // DynamoDB's kinds of files differ in their first member.
+  const telling = reading.format === 'dynamodb' ? /:[^!-~]*[!-~]./s : /[!-~][^!-~]*[!-~]./s;
+  if (head.length < 4 || !telling.test(latin1Of(head))) return false;
+  return reading.format !== undefined || !mayBecomeDynamoDb(startOf(head, reading));
+}
+
 function jsonFile(texts: AsyncIterable<string>, start: string, reading: Reading): DocumentFile {
-  // Such a file is plain JSON too, and a script may rely on that reading.
-  if (reading.format === undefined && looksLikeDynamoDb(start))
-    reading.warn?.('dynamodb', 'the file looks like items of DynamoDB: to unwrap their values, give --format dynamodb');
   const list = reading.list ?? (reading.format === 'dynamodb' && isScanOutput(start) ? ['Items'] : undefined);
   const isList = list !== undefined || start.startsWith('[');
   return {

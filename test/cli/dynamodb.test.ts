@@ -131,9 +131,7 @@ it('shortens only the owners that --owners names, and warns of others', async ()
     documents: [{ owner: sub, editors: [sub, sub, 'bob'], reviewer: owner.S, code: 'a::b' }],
     warnings: [expect.stringMatching(/^editors: "bob" may be a username/), expect.stringMatching(/--owners reviewer$/)],
   });
-  await expect(read(text, { format: undefined, owners: ['owner'] })).rejects.toThrow(
-    '--owners needs --format dynamodb',
-  );
+  await expect(read(text, { format: 'json', owners: ['owner'] })).rejects.toThrow('--owners needs --format dynamodb');
 });
 
 it('fills a reference from the attribute with its id', async () => {
@@ -144,9 +142,22 @@ it('fills a reference from the attribute with its id', async () => {
   expect(documents).toEqual([{ post: 'p', userId: 'u' }]);
 });
 
-it('reads such a file as plain JSON without --format, as earlier releases did, and names the flag', async () => {
-  expect(await read(exported(...items), { format: undefined })).toEqual({
+it.each([1, 1_000])(
+  'knows an export and the output of a scan without --format, in pieces of %i bytes',
+  async (size) => {
+    const item = { id: { S: 'a' }, rank: { N: '1' }, owner: { S: 'c0ffee::ada' } };
+
+    for (const text of [exported(item), JSON.stringify({ Items: [item], Count: 1 }, null, 2)])
+      expect(await read(text, { format: undefined, owners: ['owner'] }, size)).toEqual({
+        documents: [{ id: 'a', rank: 1, owner: 'c0ffee' }],
+        warnings: [],
+      });
+  },
+);
+
+it('reads such a file as it is with --format json', async () => {
+  expect(await read(exported(...items), { format: 'json' })).toEqual({
     documents: items.map((Item) => ({ Item })),
-    warnings: [expect.stringContaining('--format dynamodb')],
+    warnings: [],
   });
 });

@@ -224,7 +224,7 @@ it('Relations become references, with their reverse sides', async () => {
     "was: 'blogPostsId'",
     "was: 'blogLogoCode'",
     "indexes: [['post', 'createdAt']]",
-    'logos - --format dynamodb --id code',
+    'logos - --id code',
   ])
     expect(app.definitions).toContain(part);
 });

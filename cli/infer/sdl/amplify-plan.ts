@@ -182,7 +182,7 @@ function importCommand({ model, collection }: Layout, rules: ModelRules): string
   const owners = new Set(ownersIn(rules).flatMap(({ key, claim }) => (claim === 'sub' ? key : [])));
   const idKey = idKeyOf(model);
   return [
-    `  cat ${model.name}/*.json.gz | npx tideline import ${collection.name} - --format dynamodb`,
+    `  cat ${model.name}/*.json.gz | npx tideline import ${collection.name} -`,
     ...(idKey === undefined || !/^\w+$/.test(idKey) ? [] : [`--id ${idKey}`]),
     ...(owners.size === 0 ? [] : [`--owners ${[...owners].join()}`]),
   ].join(' ');
