@@ -115,9 +115,9 @@ export class GuardedWriter extends GuardedReader {
         this.#checkHeld(row);
         checks.checkRemoval(row, wasShown, doubts);
       },
-      checkUnmatched: (row, write, ifRemoved) => {
+      checkUnmatched: (row, write) => {
         this.#checkHeld(row);
-        checks.checkUnmatched(row, write, ifRemoved);
+        checks.checkUnmatched(row, write);
       },
     };
   }

@@ -45,7 +45,7 @@ export interface ShownRows {
    * For a row that a filter matched on the device, and does not match now.
    * @throws {DocumentNotFoundError}
    */
-  checkUnmatched(row: DocumentKey, write: 'update' | 'remove', ifRemoved?: IfRemoved): void;
+  checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void;
 }
 
 export const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
@@ -114,13 +114,12 @@ export class ShownRowChecks implements ShownRows {
    * V30. A write by filter does not pass over a hidden row in silence. It skips a removed row, which needs no write,
    * and a visible row that has stopped matching, because the filter is the user's own condition.
    */
-  checkUnmatched(row: DocumentKey, write: 'update' | 'remove', ifRemoved?: IfRemoved): void {
+  checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
     if (!this.#isMissing(row) || this.#isAboutToBeErased(row)) return;
     if (!this.isKnownAsRemoved(row)) refuse(row);
     // S64. The row may not have arrived yet. If the site is behind the device, the refusal is not final.
     if (this.#writer.sight?.mayBeElsewhere(row)) refuse(row);
     if (write === 'remove') this.#removeAgain(row);
-    else if (ifRemoved?.updateMany === 'refuse') refuse(row);
   }
 
   /** V33. The first removal may be a mistake, whose undo must not cancel this removal. */

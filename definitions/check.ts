@@ -274,12 +274,12 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
 function checkIfRemoved(given: unknown, fault: (problem: string) => undefined): IfRemoved | undefined {
   if (given === undefined) return undefined;
   if (!isRecord(given)) return fault("its ifRemoved must be an object, such as { upsert: 'create' }");
-  unknownOptions(given, ['upsert', 'updateMany'], 'ifRemoved').forEach(fault);
-  const { upsert = 'refuse', updateMany = 'skip' } = given;
+  const { updateMany, ...options } = given;
+  if (updateMany !== undefined) fault('remove ifRemoved.updateMany: an update by filter skips a removed document');
+  unknownOptions(options, ['upsert'], 'ifRemoved').forEach(fault);
+  const { upsert = 'refuse' } = options;
   if (upsert !== 'refuse' && upsert !== 'create') return fault("its ifRemoved.upsert must be 'refuse' or 'create'");
-  if (updateMany !== 'skip' && updateMany !== 'refuse')
-    return fault("its ifRemoved.updateMany must be 'skip' or 'refuse'");
-  return { upsert, updateMany };
+  return { upsert };
 }
 
 const fieldFault = (collection: string, faults: string[]) => (path: readonly string[], problem: string) =>

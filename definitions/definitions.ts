@@ -163,8 +163,6 @@ export interface Sequence {
 export interface IfRemoved {
   /** `create` makes the document again, with only the upsert's fields. The default is `refuse`. */
   readonly upsert?: 'refuse' | 'create' | undefined;
-  /** For an update by filter. `refuse` hands the whole mutation back to its user. The default is `skip`. */
-  readonly updateMany?: 'skip' | 'refuse' | undefined;
 }
 
 export interface CollectionDefinition {

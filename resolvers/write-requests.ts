@@ -3,7 +3,6 @@
 import { givenFields } from '../access/server-values.ts';
 import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
-import type { IfRemoved } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, namedPath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
@@ -183,7 +182,6 @@ export interface Selection {
   readonly filterIn: FilterOfMany<SharedReader>;
   /** For a queued operation: the ids that the filter matched on its device. */
   readonly matched?: readonly string[] | undefined;
-  readonly ifRemoved?: IfRemoved | undefined;
 }
 
 /** Documents that are updated, removed or evicted in one step: a millisecond. */
@@ -192,14 +190,14 @@ const writtenAtOnce = 64;
 /** V30. @param ids those that the filter matches now @see ShownRows.checkUnmatched */
 function* checkMatches(
   writer: SharedWriter,
-  { collection, matched, ifRemoved }: Selection,
+  { collection, matched }: Selection,
   ids: readonly string[],
   write: 'update' | 'remove',
 ): Steps<void> {
   if (matched === undefined) return;
   const reached = new Set(ids);
   const missed = matched.filter((id) => !reached.has(id));
-  yield* each(missed, (id) => writer.shownRows.checkUnmatched({ collection, id }, write, ifRemoved), writtenAtOnce);
+  yield* each(missed, (id) => writer.shownRows.checkUnmatched({ collection, id }, write), writtenAtOnce);
 }
 
 /** @param payloadOf converts the updated documents */

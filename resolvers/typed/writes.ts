@@ -71,7 +71,6 @@ export function typedWrites(definition: CollectionDefinition) {
     collection,
     filterIn: selectingFilter(definition, selection, definitions, device?.matched),
     matched: device?.matched,
-    ifRemoved: definition.ifRemoved,
   });
   const typedMany = (documents: readonly StoredDocument[]) => documents.map(typed).filter(isComplete);
   function upsertBy(how: Upserting, args: object, context: SharedContext): MaybePromise<TypedDocument> {

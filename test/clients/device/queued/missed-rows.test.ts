@@ -94,17 +94,6 @@ it.each([
 
 const withCharts = (ifRemoved: IfRemoved) => ({ ...collections, charts: { ...collections.charts, ifRemoved } });
 
-it('V30: with ifRemoved, an update by filter is refused if a row is removed', async () => {
-  await using clinic = await openClinic();
-  await clinic.site.deploy(withCharts({ updateMany: 'refuse' }));
-  await write(clinic.device, `updateCharts(${where}, set: { diagnosis: "cold" })`);
-  await write(clinic.device, upsertChart);
-  await write(clinic.bob, 'removeChart(id: "c")');
-
-  expect(await clinic.reconnect()).toEqual(['DOCUMENT_NOT_FOUND', 'DOCUMENT_NOT_FOUND']);
-  expect(await clinic.stored('charts', 'd')).toMatchObject({ diagnosis: 'flu' });
-});
-
 it('V27: with ifRemoved, an upsert creates a removed document again, but writes to no hidden one', async () => {
   await using clinic = await openClinic();
   await clinic.site.deploy(withCharts({ upsert: 'create' }));
@@ -134,7 +123,7 @@ it('V27: with ifRemoved, an upsert does not bring back an erased document', asyn
 it.each([
   ['create', "its ifRemoved must be an object, such as { upsert: 'create' }"],
   [{ upsert: true }, "its ifRemoved.upsert must be 'refuse' or 'create'"],
-  [{ updateMany: 'create' }, "its ifRemoved.updateMany must be 'skip' or 'refuse'"],
+  [{ updateMany: 'refuse' }, 'remove ifRemoved.updateMany'],
   [{ upserts: 'create' }, 'upserts is not an option of ifRemoved'],
 ])('the definitions refuse ifRemoved: %j', (ifRemoved, problem) => {
   expect(() => checkDefinitions({ ...collections, charts: { ...collections.charts, ifRemoved } })).toThrow(problem);
