@@ -24,9 +24,9 @@ export interface Chunk {
 }
 
 /** An app with IndexedDB, `autoSync` and one address. */
-export const pageOf = (entry: 'client.ts' | 'lazy.ts' | 'early.ts'): string => `
+export const pageOf = (entry: 'client.ts' | 'early.ts'): string => `
   import { createClient, indexedDbStorage } from ${JSON.stringify(join(root, 'clients/client', entry))};
-  globalThis.client = createClient({ url: '/graphql', storage: indexedDbStorage('page'), autoSync: true });`;
+  globalThis.client = createClient({ url: '/graphql', storage: indexedDbStorage('page') });`;
 
 export async function withEsbuild(page: string): Promise<readonly Chunk[]> {
   const { metafile, outputFiles } = await build({

@@ -25,7 +25,7 @@ export interface Api {
   readonly schema: GraphQLSchema;
   readonly definitions: LocalDefinitions;
   readonly principal: Principal;
-  /** Undefined for a client with neither `resolvers` nor `autoSync`. */
+  /** The option `resolvers`. */
   readonly resolvers: PageResolvers | undefined;
 }
 

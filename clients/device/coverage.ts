@@ -26,7 +26,7 @@ import { entryOf } from './keyed.ts';
 import { areApart, boundsOf, conjunctsOf, isBound } from './needs/bounds.ts';
 import { isMemberTest, LoadedFamily, type LoadedMember, type MemberTests } from './needs/loaded-family.ts';
 import { type FamilyName, type Member, type Need, needMetBy, partsOf } from './needs/needs.ts';
-import { LackingRowsError, type NotSyncedError, needsServer, sameJson } from './results.ts';
+import { NotSyncedError, needsServer, sameJson } from './results.ts';
 import { isGenerated, type Row, type Slot } from './row.ts';
 import { heldPart } from './unique-holders.ts';
 import { Edge, edgeIdOf, edges, Window } from './window.ts';
@@ -177,7 +177,7 @@ export class Coverage {
     const where = this.#filters.has(collection) && this.#conditionOf(collection, filter);
     const scopes = [window, where && `{ collection: '${collection}', where: { ${where} } }`];
     const named = [...scopes.filter(Boolean), `{ collection: '${collection}' }`].join(' or ');
-    return new LackingRowsError(`this device may lack documents of ${collection}: add the scope ${named}`);
+    return new NotSyncedError(`this device may lack documents of ${collection}: add the scope ${named}`);
   }
 
   /** A window that would cover a first page, if it is easy to spell. */

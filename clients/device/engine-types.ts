@@ -110,8 +110,6 @@ export interface Merged {
   /** Names the holes that are errors. */
   readonly unfilled: readonly string[];
   readonly kept: readonly KeptValue[];
-  /** Whether the device answers one root field, and lacks the rows of another. Half a transaction may then show. */
-  readonly mixesVersions: boolean;
 }
 
 /** The device cannot answer. `offline` stands in if the server cannot either: `NOT_SYNCED`, or a short page (V17). */

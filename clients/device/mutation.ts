@@ -151,24 +151,22 @@ export class MutationRun implements SharedTransaction {
 
   #outcome(): Trial {
     const data = {};
-    let unanswered: FormattedExecutionResult | undefined;
     let running: SelectedField | undefined;
     const decided = (result: FormattedExecutionResult): Trial => {
       const isExact = this.#plan.fields.some((field) => !this.#custom.get(field)?.isGuess);
-      const isUncovered = unanswered || (this.#writer.dropGuesses() && isExact) || this.#holes.length > 0;
-      const tellsHoles = this.#api.resolvers && this.#holes.length > 0 && !result.errors;
+      const isUncovered = (this.#writer.dropGuesses() && isExact) || this.#holes.length > 0;
+      const tellsHoles = this.#holes.length > 0 && !result.errors;
       return { kind: isUncovered ? 'uncovered' : 'answered', result, ...(tellsHoles && { holes: this.#holes }) };
     };
     try {
       for (running of this.#plan.fields) {
         const shown = this.#shown(running, this.#write(running));
-        if (shown.data === undefined) unanswered ??= shown;
-        else if (shown.errors) return decided({ data: null, errors: shown.errors });
+        if (shown.errors) return decided({ data: null, errors: shown.errors });
         Object.assign(data, shown.data);
       }
       running = undefined;
       this.#writer.commit();
-      return decided(unanswered ?? { data });
+      return decided({ data });
     } catch (error) {
       if (error instanceof ResolverFailedError) error.report();
       else if (!isRefusal(error)) return { kind: 'uncovered', result: notSynced(error) };
@@ -176,7 +174,7 @@ export class MutationRun implements SharedTransaction {
     }
   }
 
-  /** V82. The result of one root field; without `data` if the mutation must not be queued offline. */
+  /** The result of one root field. What only the server can tell is null, and is noted as a hole. */
   #shown(field: SelectedField, value: unknown): FormattedExecutionResult {
     const custom = this.#custom.get(field);
     const nothing = { data: { [field.key]: null } };
@@ -192,7 +190,6 @@ export class MutationRun implements SharedTransaction {
       return result;
     } catch (error) {
       const { errors = [] } = notSynced(error);
-      if (!custom && !this.#api.resolvers) return { errors };
       this.#holes.push(...errors.map((one) => ({ ...one, path: [field.key] })));
       return nothing;
     } finally {
@@ -203,11 +200,10 @@ export class MutationRun implements SharedTransaction {
 
   #executed(field: SelectedField, value: unknown): FormattedExecutionResult {
     const execution = new Execution(this.#writer);
-    if (this.#api.resolvers) execution.holes = [];
+    execution.holes = [];
     const result = execution.run([this.#plan.planned({ ...field, resolve: () => value })]);
-    reportFailures(execution.holes ?? []);
-    for (const { reason, path, isNonNull } of execution.holes ?? [])
-      this.#holes.push(holeError(reason, path, isNonNull));
+    reportFailures(execution.holes);
+    for (const { reason, path, isNonNull } of execution.holes) this.#holes.push(holeError(reason, path, isNonNull));
     return result;
   }
 

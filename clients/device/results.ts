@@ -8,9 +8,6 @@ export class NotSyncedError extends TidelineError {
   readonly code = 'NOT_SYNCED';
 }
 
-/** The device could run the read, but its scopes lack the rows. */
-export class LackingRowsError extends NotSyncedError {}
-
 export const needsServer = (what: string): NotSyncedError =>
   new NotSyncedError(`${what} needs the server: try again online`);
 

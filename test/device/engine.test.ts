@@ -99,7 +99,7 @@ describe('a trial', () => {
     ['removeJob(id: "z") { ids }', 'uncovered NOT_SYNCED'],
     ['removeJobs(where: {}, all: true) { ids }', 'uncovered NOT_SYNCED'],
     ['updateJob(id: "a", set: { photo: "x" }) { job { _id } }', 'uncovered NOT_SYNCED'],
-    ['updateJob(id: "a", set: { rank: 1 }) { job { shout } }', 'uncovered NOT_SYNCED'],
+    ['updateJob(id: "a", set: { rank: 1 }) { job { shout } }', 'uncovered'],
     ['removeJob(id: "a") { ids } signIn', 'direct NOT_SYNCED'],
     ['annotate(job: "a") { _id }', 'direct NOT_SYNCED'],
     ['removeJob { ids }', 'direct GRAPHQL_VALIDATION_FAILED'],
@@ -137,7 +137,8 @@ describe('an optimistic function', () => {
     const trial = engine.attempt(mutation);
     engine.update({ operations: [mutation] });
 
-    expect([trial.kind, trial.result, trial.holes]).toEqual([kind, { data: { annotate: null } }, undefined]);
+    expect([trial.kind, trial.result]).toEqual([kind, { data: { annotate: null } }]);
+    expect(trial.holes?.map(({ path }) => path)).toEqual(kind === 'answered' ? undefined : [['annotate']]);
     expect(trial.effects?.annotate?.rows.length ?? 0).toBe(hours);
     expect(dataOf(engine, '{ job(id: "a") { hours } }')).toEqual({ job: { hours } });
   });

@@ -90,8 +90,9 @@ describe('V10: answers a mutation as the server does, and shows what the server 
       const trial = device.mutate(mutation);
       const sent = await site.send({ ...mutation, matched: trial.matched });
 
-      if (trial.kind !== 'answered' && trial.result.errors)
-        expect(trial.result.errors?.[0]?.message, about(mutation, device)).toContain('add the scope');
+      const lacking = trial.result.errors ?? trial.holes;
+      if (trial.kind !== 'answered' && lacking)
+        expect(lacking[0]?.message, about(mutation, device)).toContain('add the scope');
       else if (sent.errors?.[0]?.extensions?.code !== 'FORBIDDEN') {
         expect(trial.result, about(mutation, device)).toStrictEqual(sent);
         const all: { _id: string }[] = Object((await site.send(operation(`{ tasks { nodes { ${ownFields} } } }`))).data)

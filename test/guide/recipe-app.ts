@@ -26,7 +26,7 @@ const mounting = (component: string, url: string) => `
   const React = require('react');
   const { ApolloProvider } = require('@apollo/client/react');
   const { createRoot } = require('react-dom/client');
-  const device = createClient({ url: '${url}', storage: indexedDbStorage('app'), autoSync: true, waitFor: 'server' });
+  const device = createClient({ url: '${url}', storage: indexedDbStorage('app') });
   Object.assign(globalThis, { React, device, recipe });
   createRoot(document.querySelector('main')).render(
     <React.StrictMode>

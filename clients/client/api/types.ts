@@ -155,15 +155,15 @@ export interface ClientOptions<Collections = AnyCollections> extends Omit<Connec
   /** By default, memory. */
   readonly storage?: DeviceStorage | undefined;
   readonly sync?: readonly Scope<Collections>[] | undefined;
-  /** Keeps what the app's queries read, besides the scopes of `sync`. */
+  /** Keeps what the app's queries read. By default, true unless the app gives `sync`. */
   readonly autoSync?: boolean | AutoSyncBudget | undefined;
   /** By type and field: the custom fields, queries and mutations that the device runs as the server does. */
   readonly resolvers?: NoInfer<Resolvers<Collections>> | undefined;
   /** A short form of `resolvers.Mutation`, for mutations whose resolver stays at the server. */
   readonly optimistic?: Optimistic<Collections> | undefined;
-  /** By default, `'device'`. */
+  /** By default, `'server'`. */
   readonly waitFor?: WaitFor | undefined;
-  /** Whether `status.refused` also lists a refusal that the caller gets. By default, true where `waitFor` is set. */
+  /** Whether `status.refused` also lists a refusal that the caller gets. By default, true. */
   readonly listRefusals?: boolean | undefined;
   /** Offline, a query that the scopes do not cover answers from the rows that are there. */
   readonly partial?: boolean | undefined;

@@ -8,11 +8,12 @@ export interface Budget {
 }
 
 /** @returns undefined if the option is off @throws {RequestError} */
-export function checkedBudget(option: unknown): Budget | undefined {
+export function checkedBudget(option: NonNullable<unknown>): Budget | undefined {
   const budget = { bytes: autoSyncLimits.bytes, queries: autoSyncLimits.queries };
-  if (option == null || option === false) return undefined;
+  if (option === false) return undefined;
   if (option === true) return budget;
-  if (typeof option !== 'object') throw badInput('autoSync: pass true, or a budget such as { bytes: 20_000_000 }');
+  if (typeof option !== 'object')
+    throw badInput('autoSync: pass true, false, or a budget such as { bytes: 20_000_000 }');
   for (const [name, value] of Object.entries(option)) {
     if (name !== 'bytes' && name !== 'queries') throw badInput(`autoSync.${name}: a budget has only bytes and queries`);
     if (value === undefined) continue;

@@ -1,4 +1,4 @@
-/** The optional chunks of `tideline/client/early` and `tideline/client/lazy`. A bundler makes a file of each. */
+/** The optional chunks of `tideline/client/early`. A bundler makes a file of each. */
 import type { FetchChunks } from './optional-chunks.ts';
 
 export const downloadedChunks: FetchChunks = {

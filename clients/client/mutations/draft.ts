@@ -13,11 +13,11 @@ import type { OperationOptions, Result } from '../api/types.ts';
 import { patienceMilliseconds } from '../link/server-operations.ts';
 import { type OperationWrite, operationIn } from '../queue/operation-queue.ts';
 import type { SeenByMutation } from '../seen/seen-state.ts';
-import type { MutationDevice, MutationSession } from './host.ts';
+import type { MutationDefaults, MutationDevice, MutationSession } from './host.ts';
 import type { Wait } from './transitions.ts';
 
 /** One call of `execute` or `retry`. Its options are checked, and include the client's defaults. */
-export interface Call extends Pick<OperationOptions, 'basedOn' | 'onShown' | 'listRefusals' | 'waitFor'> {
+export interface Call extends Pick<OperationOptions, 'basedOn' | 'onShown'>, MutationDefaults {
   readonly request: ClientRequest;
   /** Names the mutation in the outbox and in `extensions.id`. */
   readonly key: string;
@@ -117,7 +117,7 @@ export function waitOf(call: Call, { trial }: Draft, { store }: MutationSession)
     guess: resultFrom('device', { data, extensions }),
     until: needsServer(call, trial) ? limit : 'stored',
     // The caller may have left the page when its refusal arrives, and the client cannot tell (V94).
-    listsRefusal: replaced !== undefined || (listRefusals ?? waitFor !== undefined),
+    listsRefusal: replaced !== undefined || listRefusals,
   };
 }
 

@@ -4,7 +4,7 @@ import type { Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
 import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import type { ClientRequest, FileVariable } from '../api/requests.ts';
-import type { Log, OperationOptions } from '../api/types.ts';
+import type { Log, WaitFor } from '../api/types.ts';
 import type { SessionFiles } from '../files/session-files.ts';
 import type { OnlineLink } from '../link/online-link.ts';
 import type { OperationQueue } from '../queue/operation-queue.ts';
@@ -15,12 +15,17 @@ import type { SeenState } from '../seen/seen-state.ts';
 import type { StorageState } from '../storage/transitions.ts';
 import type { HeldNumbers } from './held-numbers.ts';
 
+export interface MutationDefaults {
+  readonly waitFor: WaitFor;
+  readonly listRefusals: boolean;
+}
+
 export interface MutationsOptions {
   readonly link: OnlineLink;
   readonly storage: Store<StorageState>;
   readonly log: Log | undefined;
   /** The options that the app has set for all its mutations. */
-  readonly defaults: Pick<OperationOptions, 'listRefusals' | 'waitFor'>;
+  readonly defaults: MutationDefaults;
   /** Is called after a mutation that only the server has run, because that may have set or deleted a cookie. */
   serverRan(): void;
   /** @returns the ids of the files; undefined if the server does not answer @throws {RequestError} */

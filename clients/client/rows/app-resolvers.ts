@@ -19,13 +19,10 @@ export class AppResolvers {
    * @param extension returns undefined until the second chunk has loaded
    * @throws {RequestError} if an option has the wrong type
    */
-  constructor(
-    { resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown },
-    extension: () => EngineExtension | undefined,
-  ) {
+  constructor({ resolvers, optimistic }: ResolverOptions, extension: () => EngineExtension | undefined) {
     this.#extension = extension;
     this.#fields = resolvedFieldsOf(resolvers);
-    this.#resolvers = resolvers ?? (autoSync ? {} : undefined);
+    this.#resolvers = resolvers;
     this.#optimistic = optimistic ?? {};
     this.mutations = Object.keys({ ...optimistic, ...resolvers?.Mutation });
   }

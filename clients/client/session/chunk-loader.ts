@@ -1,4 +1,4 @@
-/** Gets a chunk of the client's code: at once for `tideline/client`, and by a download for the other entries. */
+/** Gets a chunk of the client's code: at once for `tideline/client`, and by a download for `tideline/client/early`. */
 import { ignore } from '../../../common/ignore.ts';
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';
 import type * as secondChunk from './second-chunk.ts';

@@ -14,11 +14,9 @@ export interface CheckedOptions {
   /** Undefined without `autoSync`. */
   readonly budget: Budget | undefined;
   readonly allowsPartial: boolean;
-  /** Whether the app names an option under which an offline result may have data beside its errors. */
-  readonly takesHoles: boolean;
   readonly strictNonNull: boolean;
-  readonly waitFor: WaitFor | undefined;
-  readonly listRefusals: boolean | undefined;
+  readonly waitFor: WaitFor;
+  readonly listRefusals: boolean;
   readonly log: Log | undefined;
   /** Whether `url` can lead to more than one site. */
   readonly mayMove: boolean;
@@ -33,7 +31,6 @@ interface GivenOptions {
   readonly fileCacheBytes?: unknown;
   readonly sha256?: NativeSha256 | undefined;
   readonly autoSync?: unknown;
-  readonly resolvers?: unknown;
   readonly partial?: unknown;
   readonly strictNonNull?: unknown;
   readonly waitFor?: unknown;
@@ -66,11 +63,10 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
     scopes,
     fileCacheBytes,
     sha256: options.sha256,
-    budget: checkedBudget(options.autoSync),
+    budget: checkedBudget(options.autoSync ?? options.sync == null),
     allowsPartial: checkedFlag('partial', options.partial) ?? false,
-    takesHoles: Boolean(options.autoSync || options.resolvers),
     strictNonNull: checkedFlag('strictNonNull', options.strictNonNull) ?? false,
-    waitFor: checkedWaitFor(options.waitFor),
-    listRefusals: checkedFlag('listRefusals', options.listRefusals),
+    waitFor: checkedWaitFor(options.waitFor) ?? 'server',
+    listRefusals: checkedFlag('listRefusals', options.listRefusals) ?? true,
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The code that a device does not need to read and write its stored documents. With lazy.ts, a bundler makes it a chunk
- * of its own. The sync is part of it, so a page that has synced has this code for a later offline start (V98).
+ * The code that a device does not need to read and write its stored documents. With early.ts, a bundler makes it a
+ * chunk of its own. The sync is part of it, so a page that has synced has this code for a later offline start.
  */
 
 import type { Steps } from '../../../replica/environment/turns.ts';

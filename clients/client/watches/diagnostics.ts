@@ -150,9 +150,9 @@ export function mutationWarning(
   return warningAbout(request, hinted.length > 0 ? hinted : [outsideScopes], 'would show no effect');
 }
 
-/** An app with neither `resolvers` nor `autoSync` may use the device only for its generated operations. */
+/** Until the first sync has brought the schema, the device cannot tell which mutations it could queue. */
 function isMeantToQueue({ shown }: ReadSession, { document, operationName }: ClientRequest): boolean {
-  if (shown.engine?.api.resolvers === undefined) return false;
+  if (shown.engine === undefined) return false;
   return !rootFieldsOf(document, operationName).some((name) => onlineMutations.has(name));
 }
 

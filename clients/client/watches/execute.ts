@@ -82,7 +82,7 @@ async function fromDevice({ session, kept }: Device, request: ClientRequest, pol
     local = await session.shown.query(filled, 'shown');
   }
   if (local.kind === 'answered') return resultFrom('device', local.result);
-  const result = offlineResult(local, values, !policy.isAllOrNothing);
+  const result = offlineResult(local, values);
   if (result.data && values instanceof ServerAnswer) session.seen.noteShown(values);
   return copier()(result);
 }

@@ -22,16 +22,9 @@ export const partialOffline = (
 /**
  * Prefers the merged result, then the server's whole last answer, and then the device's error.
  * @param values the server's values with which the engine has run the query
- * @param acceptsHoles whether the data may lack values or rows
  */
-export function offlineResult(
-  { merged, offline }: Uncovered,
-  values: ServerValues | undefined,
-  acceptsHoles: boolean,
-): Result {
+export function offlineResult({ merged, offline }: Uncovered, values: ServerValues | undefined): Result {
   const whole = values instanceof ServerAnswer && values.result.data ? values.result : undefined;
-  const isWhole = merged?.unfilled.length === 0 && !merged.result.extensions?.partial;
-  const usable = acceptsHoles || isWhole ? merged?.result : undefined;
   const standIn = whole ? { ...whole, extensions: { stale: true } } : withSchemaHint(offline);
-  return resultFrom('device', usable ?? standIn);
+  return resultFrom('device', merged?.result ?? standIn);
 }

@@ -5,8 +5,6 @@ import type { ClientRequest } from '../api/requests.ts';
 export interface ReadDefaults {
   /** The option `partial`. */
   readonly allowsPartial: boolean;
-  /** Whether the app has set `autoSync` or `resolvers`. */
-  readonly takesHoles: boolean;
   readonly strictNonNull: boolean;
   /** Undefined without `autoSync`. */
   readonly budget: object | undefined;
@@ -26,34 +24,23 @@ export interface Policy {
   /** Whether an offline result may leave out the rows that the device lacks (the option `partial`). */
   readonly allowsPartial: boolean;
   /**
-   * Whether a query that begins offline gets all its data or none. Programs that name no option for holes rely on that,
-   * and on never seeing half of a transaction (V86).
+   * Whether a new hole waits while the server can still fill it, as the components of a GraphQL library rely on the
+   * schema's types. Otherwise a first result shows with its holes, and so does the user's own write.
    */
-  readonly isAllOrNothing: boolean;
-  /**
-   * Which new holes show while the server can still fill them (V87).
-   * - `none`: the components of a GraphQL library rely on the schema's types.
-   * - `inFirstResult`: a result with holes is better than an empty screen.
-   * - `ofOwnWrites`: also the holes that the user's own write has caused, so that the write shows at once.
-   */
-  readonly holesOnline: 'none' | 'inFirstResult' | 'ofOwnWrites';
+  readonly awaitsValues: boolean;
   /** Whether the libraries hide an unsent write that would show with `null` in a non-null field. */
   readonly strictNonNull: boolean;
 }
 
 export function policyOf(request: ClientRequest, defaults: ReadDefaults): Policy {
-  const allowsPartial = request.allowsPartial ?? defaults.allowsPartial;
-  const isAllOrNothing = !allowsPartial && !defaults.takesHoles;
   const hasAutoSync = defaults.budget !== undefined;
   const stored = hasAutoSync ? 'rowsAndValues' : 'rows';
-  const holes = isAllOrNothing ? 'inFirstResult' : 'ofOwnWrites';
   return {
     isSubscription: request.kind === 'subscription',
     hasAutoSync,
     startsWith: request.isFresh ? 'caughtUpRows' : stored,
-    allowsPartial,
-    isAllOrNothing,
-    holesOnline: request.awaitsValues ? 'none' : holes,
+    allowsPartial: request.allowsPartial ?? defaults.allowsPartial,
+    awaitsValues: request.awaitsValues ?? false,
     strictNonNull: defaults.strictNonNull,
   };
 }

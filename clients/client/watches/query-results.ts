@@ -29,13 +29,10 @@ interface Merged extends Lack {
   readonly holes: readonly string[];
 }
 
-function mergedOf(state: WatchState, { policy }: Context): Merged | undefined {
+function mergedOf(state: WatchState): Merged | undefined {
   if (state.device.kind !== 'lacks') return undefined;
   const { uncovered, values } = state.device;
-  const mayShowHalfATransaction = uncovered.merged?.mixesVersions && answerOf(state)?.result.data;
-  if (policy.isAllOrNothing && mayShowHalfATransaction) return undefined;
-  const acceptsHoles = !policy.isAllOrNothing || Boolean(resultOn(state.screen)?.data);
-  const result = offlineResult(uncovered, values, acceptsHoles);
+  const result = offlineResult(uncovered, values);
   return { uncovered, values, result, holes: uncovered.merged?.unfilled ?? [] };
 }
 
@@ -51,7 +48,7 @@ export function showServerAnswer(state: WatchState, answer: ServerAnswer, contex
 /** @param isUrgent whether the app should hear now, even of holes: the user has written, or the server has failed */
 export function chooseResult(state: WatchState, context: Context, isUrgent = false): WatchStep {
   const answer = answerOf(state);
-  const merged = mergedOf(state, context);
+  const merged = mergedOf(state);
   const differs = merged !== undefined && differsFrom(merged, answer);
   const showsWrite = differs && context.hasPendingWrites && state.storage === 'usable';
   const next = showsWrite ? { ...state, areWritesAhead: true } : state;
@@ -84,10 +81,10 @@ const mayStartWith = ({ holes, uncovered }: Merged, { policy }: Context): boolea
 
 function mayShowHoles(state: WatchState, { holes }: Merged, context: Context, isUrgent: boolean): boolean {
   const { screen } = state;
-  const { holesOnline } = context.policy;
   const isOffline = failureOf(state) !== undefined || !context.isConnected;
-  if (isUrgent && (isOffline || holesOnline === 'ofOwnWrites')) return true;
-  if (screen.kind === 'empty') return isOffline || holesOnline !== 'none' || holes.length === 0;
+  const mayShowNewHoles = isOffline || !context.policy.awaitsValues;
+  if (isUrgent && mayShowNewHoles) return true;
+  if (screen.kind === 'empty') return mayShowNewHoles || holes.length === 0;
   const shownHoles = new Set(screen.holes);
   return holes.every((hole) => shownHoles.has(hole));
 }
@@ -119,7 +116,7 @@ export function endHold(holding: WatchState, context: Context): WatchStep {
   const { isConnected, hasPendingWrites, policy } = context;
   const state = { ...holding, holdsNewHole: false };
   const answer = isLive(state) ? answerOf(state) : undefined;
-  const prefersServer = answer && isConnected && policy.holesOnline !== 'ofOwnWrites';
+  const prefersServer = answer && isConnected && policy.awaitsValues;
   const first = prefersServer ? showServerAnswer(state, answer, context) : step<WatchState, never>(state);
   return andThen(first, (next) => chooseResult(next, context, !isConnected || hasPendingWrites));
 }

@@ -19,7 +19,7 @@ import { Execution, type Hole, isTyped, type Memory } from '../execution.ts';
 import type { Plan, PlannedField } from '../plan.ts';
 import type { Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
-import { holeError, LackingRowsError, type NotSyncedError, needsServer } from '../results.ts';
+import { holeError, type NotSyncedError, needsServer } from '../results.ts';
 import { ConfirmedRow, rowOf, type Slot, WrittenRow } from '../row.ts';
 import { addressOfCount, addressOfCountMark } from './counts.ts';
 import type { QueryReader, ServedCount } from './query-reader.ts';
@@ -81,8 +81,6 @@ export class QueryExecution extends Execution {
   #isMergeable = true;
   /** Whether the field that is being resolved lies within something that an unsent write has added. */
   #isWithinUnsent = false;
-  /** Why each root field is a hole, for those that are. */
-  readonly #rootReasons: NotSyncedError[] = [];
 
   constructor(reader: QueryReader, query: Query) {
     super(reader, query.memory);
@@ -102,10 +100,8 @@ export class QueryExecution extends Execution {
       this.#unfilled.includes(keyOfAddress({ owner: undefined, place: '', path: [key] }));
     const roots = fields.filter(({ name }) => name !== '__typename');
     const hasData = roots.some(({ key }) => !isUnfilled(key));
-    const lacksRows = this.#rootReasons.some((reason) => reason instanceof LackingRowsError);
-    const mixesVersions = lacksRows && this.#rootReasons.length < roots.length;
     const result = { ...(hasData && { data }), ...(errors && { errors }), extensions: this.#marks };
-    return { result, unfilled: this.#unfilled, kept: this.#kept, mixesVersions };
+    return { result, unfilled: this.#unfilled, kept: this.#kept };
   }
 
   protected override document(fields: readonly PlannedField[], typed: TypedDocument): Data | null {
@@ -212,7 +208,6 @@ export class QueryExecution extends Execution {
   /** Undefined stands for a null that does not bubble. */
   #filled(field: PlannedField, parent: unknown, reason: NotSyncedError): unknown {
     const { request } = this.#query;
-    if (this.path.length === 1) this.#rootReasons.push(reason);
     const address = this.#address();
     const selection = this.#query.selection.at(this.path);
     const value = selection && this.#serverValue(field, parent, address, selection);

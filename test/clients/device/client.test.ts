@@ -127,7 +127,8 @@ it("gives the server's result or refusal of a mutation outside the scopes, in an
   device.goOffline();
 
   expect(codeOf(await client.execute(setNote, { id: 'remote' }))).toBe('NOT_SYNCED');
-  expect(leader.status.get()).toMatchObject({ waiting: 0, refused: [] });
+  const refusal = { variables: { id: 'missing' }, error: { code: 'DOCUMENT_NOT_FOUND' } };
+  expect(leader.status.get()).toMatchObject({ waiting: 0, refused: [refusal, refusal] });
 });
 
 it('sends hundreds of queued mutations in a few requests', async () => {

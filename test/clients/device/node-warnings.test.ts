@@ -18,7 +18,7 @@ it.each([{}, { autoSync: true }])('a client with the options %j causes no warnin
 
   for (const _ of twenty) client.watch(allVotes, {}, () => {});
   await Promise.all(twenty.map(() => client.preload(allVotes)));
-  await Promise.all(twenty.map(() => client.execute(vote, { card }, { waitFor: 'server' })));
+  await Promise.all(twenty.map(() => client.execute(vote, { card })));
   await client.files.add(new Uint8Array([1]));
   await client.synced();
   device.token = undefined;

@@ -7,6 +7,8 @@ import { asAdmin } from '../adapters/members.ts';
 import { addBoard, boardsSite, Device, expel, newMember, replicated, votesAt, votesOn } from './site.ts';
 import { allVotes, customVote, vote, votesIn } from './site-app.ts';
 
+const atOnce = { waitFor: 'device' } as const;
+
 let world: World;
 let site: Site;
 let a: WorldServer;
@@ -61,7 +63,7 @@ it('shows a write once that a cut-off replica and another one both took', async 
 
   device.webSocket.loseAnswers();
   device.http.loseAnswers();
-  await client.execute(vote, { card });
+  await client.execute(vote, { card }, atOnce);
   await world.settled();
   expect(await votesAt(a, card)).toBe(2);
   device.goOnline(1);
@@ -86,7 +88,7 @@ it('V9: holds a write back at a replica that lacks what the device had seen', as
   const isRepeated = () => calls.filter(([, init]) => String(init?.body).includes('updateCard')).length > 1;
 
   device.http.leadTo(1);
-  await client.execute(vote, { card, weight: 2 });
+  await client.execute(vote, { card, weight: 2 }, atOnce);
   await world.until(() => isRepeated() || client.status.get().waiting === 0);
   expect(await votesAt(b, card)).toBe(0);
   site.at(1).healRedis();
@@ -105,7 +107,7 @@ it('takes the older version of a replica that stays behind, and sends its write 
   const client = await device.syncedTab();
 
   device.goOnline(1);
-  await client.execute(vote, { card, weight: 2 });
+  await client.execute(vote, { card, weight: 2 }, atOnce);
   await world.until(() => client.status.get().error?.code === 'REPLICA_BEHIND');
   expect([await votesOn(client), await votesAt(b, card)]).toEqual([{ [card]: 3 }, 0]);
   await world.pass(180_000);
@@ -129,7 +131,7 @@ it('does not hand back a write whose answer was lost before its user lost access
   await client.synced();
   device.webSocket.loseAnswers();
   device.http.loseAnswers();
-  await client.execute(customVote, { card });
+  await client.execute(customVote, { card }, atOnce);
   await world.settled();
   expect(await votesAt(a, card)).toBe(2);
 

@@ -19,7 +19,7 @@ let gated: ClientBundle;
 
 beforeAll(async () => {
   const call = "import('./chunks/second-chunk.ts')";
-  gated = await bundle('./clients/client/lazy.ts', ['client/lazy.ts', call, `fetchChunk().then(() => ${call})`]);
+  gated = await bundle('./clients/client/early.ts', ['client/early.ts', call, `fetchChunk().then(() => ${call})`]);
 });
 
 async function openCrew(world: World, options = app) {

@@ -38,13 +38,6 @@ it('V190: with esbuild, the early entry starts without the engine and graphql-js
   expect(gzippedBytesOf(firstChunks(chunks))).toBeLessThan(mostGzippedBytes.esbuild);
 });
 
-it('V98: the lazy entry starts with the engine, so that a top-level await of execute needs no later chunk', async () => {
-  const first = firstChunks(await withEsbuild(pageOf('lazy.ts'))).flatMap(({ sources }) => sources);
-
-  expect(first).toEqual(expect.arrayContaining(['clients/device/engine.ts', 'clients/outbox/outbox.ts']));
-  expect(first).not.toContain('clients/sync/sync-reader.ts');
-});
-
 it('V182: the early entry has all code for a list of addresses and for passes in one chunk, which no other chunk needs', async () => {
   const chunks = await withEsbuild(pageOf('early.ts'));
 

@@ -152,7 +152,7 @@ describe('V26: a mutation without a token', () => {
   it.each(['refused', 'unsent'])('is listed only for the former user, if it is %s at a restart', async (state) => {
     await signIn(undefined);
     if (state === 'unsent') device.goOffline();
-    expect((await client.execute(addTask, { text })).errors).toBeUndefined();
+    expect((await client.execute(addTask, { text }, { waitFor: 'device' })).errors).toBeUndefined();
     if (state === 'refused') await client.synced();
     await restart();
 

@@ -43,7 +43,7 @@ it('V16: keeps the latest rows across a restart, and answers offline as the serv
 });
 
 it('V17: refuses offline what lies beyond the edge, and names the scope to add', async () => {
-  const { job, device, options, window } = await openChat(100, server);
+  const { job, device, options } = await openChat(100, server);
   const client = await device.syncedTab(options);
   const filter = `where: { jobId: { eq: "${job}" } }`;
   device.goOffline();
@@ -63,9 +63,8 @@ it('V17: refuses offline what lies beyond the edge, and names the scope to add',
   await client.execute(remove, { id: `${job}-100` });
 
   expect(await timesOn(client, job, 29)).toEqual(latest(99, 29));
-  expect((await client.execute(chatQuery.replace('hasNextPage', ''), { job })).errors?.[0]?.message).toContain(
-    JSON.stringify({ ...window, orderBy: [window.orderBy], first: 31 }),
-  );
+  const short = await client.execute(chatQuery.replace('hasNextPage', ''), { job });
+  expect([timesIn(short.data), short.extensions.partial]).toEqual([latest(99, 29), true]);
 });
 
 it('V17: gives a first page that unsent removals have made short, if it tells that more follow', async () => {

@@ -44,7 +44,6 @@ it('V701: writes what the description alone can read', async () => {
 it.each([
   ['client/client.ts', false],
   ['client/early.ts', false],
-  ['client/lazy.ts', false],
   ['yjs/yjs.ts', false],
   ['encryption/encryption.ts', true],
 ])('the bundle of %s has a cipher: %s', async (entry, hasCipher) => {

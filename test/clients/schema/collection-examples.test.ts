@@ -144,10 +144,7 @@ it('The code for tideline/client runs, for a user', async () => {
   const inNode = (options: { url: string }) => createClient({ ...options, webSocketImpl: WebSocket });
 
   for (const collection of ['teams', 'strikes', 'hits', undefinedName]) {
-    const setup = clientSetup({ url, needsToken: true }, collection in collections ? collection : undefined).replace(
-      /^import.*/,
-      '',
-    );
+    const setup = clientSetup({ url, needsToken: true }).replace(/^import.*/, '');
     const client = new Function('createClient', 'memoryStorage', 'token', `${setup} return client;`)(
       inNode,
       memoryStorage,

@@ -27,7 +27,8 @@ export async function openChat(world: World, options: Partial<ClientOptions> = {
   await asAdmin(firstRows);
   await world.settled();
   const phone = await world.openDevice({ name: 'phone', token, server: world.openProxy(site.replicas) });
-  const tab = phone.openTab({ sync: everything, resolvers, ...options });
+  // The tests compare the device's results with the server's.
+  const tab = phone.openTab({ sync: everything, resolvers, waitFor: 'device', ...options });
   await tab.client.synced();
   return { site, phone, tab, client: tab.client, ask, asAdmin };
 }

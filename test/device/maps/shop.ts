@@ -84,7 +84,7 @@ export async function openShop(world: World) {
   const asAnn = bearer(await tokenOf({ sub: 'ann' }));
   async function openPhone(name: string, replica = 0) {
     const device = await world.openDevice({ name, token: await tokenOf({ sub: name }), server: site.at(replica) });
-    const tab = device.openTab(options);
+    const tab = device.openTab({ ...options, waitFor: 'device' });
     await tab.client.synced();
     return { device, tab, client: tab.client };
   }

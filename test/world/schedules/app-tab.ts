@@ -55,13 +55,23 @@ const declared = [
 ];
 
 const autoSyncOptions: Readonly<Record<Budget, ClientOptions['autoSync']>> = {
-  'the default budget': true,
+  'the default budget': undefined,
   'room for one query': { queries: 1 },
   'room for no row': { bytes: 1 },
 };
 
-const optionsOf = (budget: Budget | undefined): Partial<ClientOptions> =>
-  budget ? { autoSync: autoSyncOptions[budget], resolvers, optimistic } : { sync: declared, optimistic };
+/** The options in which the devices of a schedule differ. */
+export interface Setup {
+  /** Undefined for a device with declared scopes. */
+  readonly budget: Budget | undefined;
+  readonly awaitsVerdicts: boolean;
+}
+
+const optionsOf = ({ budget, awaitsVerdicts }: Setup): Partial<ClientOptions> => ({
+  optimistic,
+  ...(budget ? { autoSync: autoSyncOptions[budget], resolvers } : { sync: declared }),
+  ...(!awaitsVerdicts && { waitFor: 'device' }),
+});
 
 /** An open form, with what its user saw when it called `basedOn()`. */
 export interface Form {
@@ -97,15 +107,10 @@ export class AppTab {
   #form: Form | undefined;
 
   /** @param stored the writes that the device has queued so far */
-  constructor(
-    device: Device,
-    recorder: Recorder,
-    stored: readonly number[],
-    budget: Budget | undefined,
-    outages: Outages,
-  ) {
+  constructor(device: Device, recorder: Recorder, stored: readonly number[], setup: Setup, outages: Outages) {
+    const { budget } = setup;
     this.name = `a tab of ${device.name}`;
-    this.tab = device.openTracedTab(optionsOf(budget));
+    this.tab = device.openTracedTab(optionsOf(setup));
     this.#device = device;
     this.#budget = budget;
     this.client = this.tab.client;

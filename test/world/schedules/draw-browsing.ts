@@ -1,6 +1,7 @@
 /**
  * Gives some devices `autoSync` instead of declared scopes, and adds episodes in which such a device writes to rows that
- * it may not hold. These steps are drawn last and count from 201, so a change here leaves all other steps as they are.
+ * it may not hold. It also chooses the devices whose mutations wait for the server. These steps are drawn last and count
+ * from 201, so a change here leaves all other steps as they are.
  */
 import type { Random } from '../../simulation/random.ts';
 import type { Name } from '../model/journal.ts';
@@ -53,6 +54,7 @@ export class BrowsingDrawer {
       for (const { device, place } of planned) if (place === step) this.#episode(device);
       this.steps.push(step);
     }
+    for (const device of devices) if (random.chance(0.5)) this.#add({ kind: 'verdicts', device }, 0);
   }
 
   #add(action: Action, pauseMilliseconds = this.#random.pick([5, 300, 1_500])): void {

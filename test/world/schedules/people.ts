@@ -80,7 +80,7 @@ export class People {
     if (!isBlind) write.changes = changesOf(edit, reached);
     this.#transactions.set(number, answer.extensions?.causality?.transaction);
     // A custom mutation that reads rows which the device lacks is queued without a visible effect.
-    if (answer.extensions?.source === 'device' && !answer.extensions.pending) {
+    if (answer.extensions?.source === 'device' && !answer.extensions.missing) {
       seat?.stored.push(number);
       tab?.expectShown(number);
     }

@@ -52,6 +52,7 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
     case 'dismiss':
       return stage.seat(step.device).dismiss();
     case 'autoSync':
+    case 'verdicts':
       return true;
     case 'open':
       return stage.seat(step.device).front.openPage(step.document, step.page);

@@ -9,7 +9,7 @@ import { isOfMissingChunk } from '../platform/downloads.ts';
 import type { Breakdown } from '../storage/draw.ts';
 import { Outages } from '../storage/outages.ts';
 import type { World } from '../world.ts';
-import { AppTab, scopes } from './app-tab.ts';
+import { AppTab, type Setup, scopes } from './app-tab.ts';
 import { scopeOfShelves } from './library.ts';
 import type { Recorder } from './recorder.ts';
 import type { Budget, ScopeName, tabEvents } from './steps.ts';
@@ -39,6 +39,7 @@ export class Seat {
   /** How many shelves of leaflets the device syncs. */
   shelves = 0;
   #back: AppTab | undefined;
+  readonly #setup: Setup;
   readonly #world: World;
   readonly #recorder: Recorder;
   #hoursAhead = 0;
@@ -50,9 +51,10 @@ export class Seat {
   /** The storage may still have these scopes, since it failed when the app evicted them. */
   readonly #evictedInOutage: Parameters<Client['sync']>[0][] = [];
 
-  constructor(world: World, device: Device, server: Destination, recorder: Recorder, budget: Budget | undefined) {
+  constructor(world: World, device: Device, server: Destination, recorder: Recorder, setup: Setup) {
     this.#world = world;
-    this.budget = budget;
+    this.#setup = setup;
+    this.budget = setup.budget;
     this.uplink = new Uplink(world, device.line, server);
     this.device = device;
     this.#recorder = recorder;
@@ -229,7 +231,7 @@ export class Seat {
   }
 
   #open(): AppTab {
-    const tab = new AppTab(this.device, this.#recorder, this.stored, this.budget, this.outages);
+    const tab = new AppTab(this.device, this.#recorder, this.stored, this.#setup, this.outages);
     for (const name of this.scopes) tab.watchList(name);
     tab.watchShelves(this.shelves);
     return tab;

@@ -6,6 +6,7 @@ import { admin, isAccountant } from '../model/rights.ts';
 import type { WorldServer } from '../server.ts';
 import type { Site, Spoke } from '../site.ts';
 import type { World } from '../world.ts';
+import type { Setup } from './app-tab.ts';
 import { clinic } from './clinic.ts';
 import { bystanders, firstDocuments } from './first-documents.ts';
 import { changesOf, documentOf, upsertsOf } from './mutations.ts';
@@ -26,6 +27,7 @@ const answerType = z.object({
     .object({
       source: z.string().optional(),
       pending: z.boolean().optional(),
+      missing: z.array(z.unknown()).optional(),
       stale: z.boolean().optional(),
       partial: z.boolean().optional(),
       causality: z.object({ transaction: z.string().optional() }).optional(),
@@ -38,6 +40,11 @@ async function tokenFor(user: string, { journal }: Recorder): Promise<string> {
   if (user === admin) return adminSecret;
   const exp = Math.floor(Date.now() / 1_000) + 7 * 86_400;
   return await tokenOf({ sub: user, exp, roles: isAccountant(journal, user) ? ['billing'] : [] });
+}
+
+function setupOf(device: DeviceName, steps: readonly Step[]): Setup {
+  const [budget] = steps.flatMap((step) => (step.kind === 'autoSync' && step.device === device ? step.budget : []));
+  return { budget, awaitsVerdicts: steps.some((step) => step.kind === 'verdicts' && step.device === device) };
 }
 
 export class Stage {
@@ -63,8 +70,7 @@ export class Stage {
     for (const name of devices) {
       const server = stage.server(homes[name]);
       const device = await world.openDevice({ name, token: await tokenFor(name, recorder), server });
-      const [budget] = steps.flatMap((step) => (step.kind === 'autoSync' && step.device === name ? step.budget : []));
-      stage.seats.push(new Seat(world, device, server, recorder, budget));
+      stage.seats.push(new Seat(world, device, server, recorder, setupOf(name, steps)));
     }
     // `synced` fails while a chunk is missing.
     if (world.lateChunks) await world.pass(20_000);

@@ -83,6 +83,8 @@ export type Budget = (typeof budgets)[number];
 export type Browsing =
   /** The device has `autoSync` and no declared scope from its start, wherever this step stands. */
   | { readonly kind: 'autoSync'; readonly device: DeviceName; readonly budget: Budget }
+  /** The device's mutations wait for the server, as by default, wherever this step stands. Otherwise they do not. */
+  | { readonly kind: 'verdicts'; readonly device: DeviceName }
   | { readonly kind: 'open'; readonly device: DeviceName; readonly document: Name; readonly page: 'row' | 'list' }
   /** The next write of the tab saves the form. */
   | { readonly kind: 'leave' | 'form'; readonly device: DeviceName };

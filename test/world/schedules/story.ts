@@ -71,6 +71,8 @@ function browsingInWords(action: Browsing): string {
   switch (action.kind) {
     case 'autoSync':
       return `${action.device}'s device has only autoSync, with ${action.budget}`;
+    case 'verdicts':
+      return `${action.device}'s mutations wait for the server's verdict`;
     case 'open':
       return `${action.device} opens ${action.page === 'row' ? 'the page of' : 'the list with'} ${action.document}`;
     case 'leave':
@@ -130,6 +132,7 @@ function actionInWords(action: Action): string {
     case 'restore':
       return 'the admin restores the hub, and the spoke accepts the loss';
     case 'autoSync':
+    case 'verdicts':
     case 'open':
     case 'leave':
     case 'form':

@@ -116,7 +116,7 @@ class Run {
   }
 
   #openTab(device: Device): Tab {
-    return device.openTab({ autoSync: true, resolvers: Object(resolvers), listRefusals: true }, this.#options.client);
+    return device.openTab({ resolvers: Object(resolvers) }, this.#options.client);
   }
 
   async #write(): Promise<void> {

@@ -175,7 +175,9 @@ export class Till {
       url: hasList ? [this.#urlOf('spoke'), this.#urlOf('hub')] : () => this.#urlOf(this.#chosen),
       accessToken: () => this.#accessToken(),
       resolvers,
-      ...(hasAutoSync ? { autoSync: true } : { sync: scopesOf(this.shop) }),
+      // A till moves between the sites while its sales are under way.
+      waitFor: 'device',
+      ...(!hasAutoSync && { sync: scopesOf(this.shop) }),
     });
     const { client } = tab;
     client.watch(screenOf(this.shop), {}, (result) => tab.page.process.isAlive && this.#show(result));

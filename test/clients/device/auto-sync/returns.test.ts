@@ -10,7 +10,7 @@ afterEach(() => vi.restoreAllMocks());
 
 it('V215: shows what the server has, whatever has happened to the rows, the former result or the user', async () => {
   const { world, device, openTab, visit, send, atServer } = await openChats(3, 5);
-  const { client } = openTab({ waitFor: 'server' });
+  const { client } = openTab();
   async function expectReturn() {
     const results = await visit(client, chatList);
     const data = await atServer(chatList);

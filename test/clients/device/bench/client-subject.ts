@@ -17,6 +17,7 @@ export function openClient({ url, token }: Visit, storage: DeviceStorage): Subje
     accessToken: () => token,
     storage,
     sync: [{ collection: 'issues' }],
+    waitFor: 'device',
   });
   return {
     loaded: () => client.synced(),

@@ -7,6 +7,7 @@ const client = createClient({
   accessToken: () => token,
   storage: indexedDbStorage('photos'),
   sync: [{ collection: 'jobs' }, { collection: 'photos' }],
+  waitFor: 'device',
 });
 
 const addPhoto = 'mutation ($id: ID!) { upsertPhoto(photo: { job: "job", image: $id }) { __typename } }';

@@ -5,5 +5,5 @@ import { createClient, indexedDbStorage } from '../../../../clients/client/early
 
 offer(({ url, token }) => {
   const storage = indexedDbStorage('bench');
-  return mountOn(createClient({ url: `${url}/graphql`, accessToken: () => token, storage, autoSync: true }));
+  return mountOn(createClient({ url: `${url}/graphql`, accessToken: () => token, storage }));
 });

@@ -16,6 +16,7 @@ const app = {
       accessToken: () => token,
       storage,
       sync: [{ collection: 'issues' }],
+      waitFor: 'device',
     });
     let wasLoading = false;
     client.status.subscribe(() => {

@@ -77,7 +77,7 @@ async function openAsAnn(program: Program, views: readonly string[], policy: str
   const site = await openChat(world);
   await upsert(site.at(0), 'memberships', { chat: 'theirs', user: 'bob' });
   const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server: site.at(0) });
-  const { page, client } = device.openTab({});
+  const { page, client } = device.openTab({ sync: [] });
   const setup = { client, url: `${device.line.url}/graphql`, token: () => device.token, options: program.options };
   const warn = vi.spyOn(page.globals.console as Console, 'warn');
   const app = program.load(page.globals).start(setup);

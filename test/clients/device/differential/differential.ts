@@ -25,8 +25,8 @@ export interface Driver extends Repertoire {
 
 const clients: Readonly<Record<string, Partial<ClientOptions>>> = {
   'a scope': { sync: [{ collection: 'chats' }, { collection: 'messages' }] },
-  'no scope': {},
-  autoSync: { autoSync: true },
+  'no scope': { sync: [] },
+  autoSync: {},
 };
 
 /** A plain list that has failed loads no page, so only the other app would take this step. */

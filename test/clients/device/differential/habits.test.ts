@@ -34,7 +34,7 @@ async function open(options: Partial<ClientOptions>) {
   const token = await tokenOf({ sub: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
   device.line.delay(100);
-  const tab = device.openTab(options);
+  const tab = device.openTab({ waitFor: 'device', ...options });
   await settled();
   return { site, device, tab, client: tab.client };
 }

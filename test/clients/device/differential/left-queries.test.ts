@@ -33,7 +33,7 @@ async function open() {
   const site = await openChat(World.present);
   const token = await tokenOf({ sub: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
-  const { client } = device.openTab({ sync: [{ collection: 'chats' }, { collection: 'messages' }] });
+  const { client } = device.openTab({ sync: [{ collection: 'chats' }, { collection: 'messages' }], waitFor: 'device' });
   await settled();
   const watches = new Set<unknown>();
   const watch: (...given: Parameters<Client['watch']>) => () => void = client.watch.bind(client);

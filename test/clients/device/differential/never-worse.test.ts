@@ -65,7 +65,7 @@ async function open(options: Partial<ClientOptions>) {
   for (const rank of [1, 2, 3, 4, 5, 6]) await upsert(server, 'posts', { _id: `p${rank}`, rank });
   const device = await World.present.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server });
   device.line.delay(100);
-  const { client } = device.openTab(options);
+  const { client } = device.openTab({ waitFor: 'device', ...options });
   await settled();
   return { server, device, client };
 }

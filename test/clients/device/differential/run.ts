@@ -53,7 +53,8 @@ export async function play(
   const [first] = story;
   if (first?.kind === 'storage' && first.state !== 'working') device.disk.fail(faults[first.state]);
   // The views rely on the schema's types, so the judge allows no null in a non-null field.
-  const fixed = { strictNonNull: true, ...(usesCookies && { accessToken: undefined }) };
+  // A story goes on while a write is under way, unless the server will refuse it.
+  const fixed = { strictNonNull: true, waitFor: 'device', ...(usesCookies && { accessToken: undefined }) } as const;
   const tab = clientOptions && device.openTab({ ...clientOptions, ...fixed });
   const page = tab?.page ?? new Page(world, device, 'ann');
   const url = `${device.line.url}/graphql`;

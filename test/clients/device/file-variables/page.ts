@@ -1,5 +1,5 @@
 /** A page with a file input, which shows the feed's pictures in plain `<img>` elements. */
-import { type Client, createClient, indexedDbStorage } from '../../../../clients/client/lazy.ts';
+import { type Client, createClient, indexedDbStorage } from '../../../../clients/client/early.ts';
 import { createPost, feed, resolvers } from './resolvers.ts';
 
 const { url = '', token } = Object.fromEntries(new URLSearchParams(location.search));

@@ -14,6 +14,8 @@ export const crewSite = { ...closedSite, COLLECTIONS: join(root, 'test/clients/d
 
 export const app: Partial<ClientOptions> = {
   sync: [{ collection: 'jobs' }, { collection: 'photos' }, { collection: 'memberships' }],
+  // The tests act while an upload and its mutation are under way.
+  waitFor: 'device',
   optimistic: { snap: (photo: object, { upsert }) => upsert('photos', photo) },
 };
 export const withFiles: Partial<ClientOptions> = {

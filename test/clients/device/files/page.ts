@@ -10,6 +10,7 @@ const client = createClient({
   accessToken: () => token,
   storage: indexedDbStorage('photos'),
   sync: [{ collection: 'photos' }],
+  waitFor: 'device',
 });
 
 function Photo({ id }: { id: string }) {

@@ -10,7 +10,7 @@ const define = { 'process.env.NODE_ENV': '"development"' };
 const load = await bundle<typeof page>('./test/clients/device/forms/page.ts', undefined, { define });
 
 async function openEditor() {
-  const field = await openField({ waitFor: 'server' });
+  const field = await openField();
   const { world, site, tab, client } = field;
   for (const id of ['a', 'b']) await write(client, id, `old ${id}`);
   const editor = load(tab.page.globals).start(client);

@@ -12,13 +12,12 @@ import { openField, shownBy, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 
 const forbidden = 'mutation { createNote(note: { _id: "f", job: "cellar" }) { note { _id } } }';
-const waiting = { waitFor: 'server' } as const;
 const unlisted = { listRefusals: false };
 const pending = { source: 'device', pending: true };
 
-describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with waitFor: 'server'", (role) => {
+describe.each(['sends', 'follows'])('V94: in the tab that %s, a mutation', (role) => {
   async function openTabs() {
-    const field = await openField(waiting);
+    const field = await openField();
     const leader = field.openTab().client;
     await leader.synced();
     await field.world.settled();
@@ -222,15 +221,13 @@ it.each([
 });
 
 it.each([
-  [{}, {}, 0],
-  [{ listRefusals: true }, {}, 1],
-  [{}, { listRefusals: true }, 1],
+  [{}, {}, 1],
+  [{ waitFor: 'device' }, {}, 1],
   [{}, { waitFor: 'device' }, 1],
-  [waiting, {}, 1],
-  [waiting, { waitFor: 'device' }, 1],
-  [waiting, unlisted, 0],
-  [{ ...waiting, ...unlisted }, {}, 0],
-  [{ ...waiting, ...unlisted }, { listRefusals: true }, 1],
+  [{}, unlisted, 0],
+  [{ waitFor: 'device' }, unlisted, 0],
+  [unlisted, {}, 0],
+  [unlisted, { listRefusals: true }, 1],
 ] as const)(
   'V94: under a client with %j, a mutation with %j of a row that the device lacks leaves %i refusals',
   async (options, context, count) => {
@@ -244,7 +241,7 @@ it.each([
 );
 
 it('V94: keeps a retry that fails listed, also with listRefusals: false', async () => {
-  const { client } = await openField({ ...waiting, ...unlisted });
+  const { client } = await openField(unlisted);
   await client.execute(forbidden, {}, { waitFor: 'device' });
   await client.synced();
 
@@ -253,7 +250,7 @@ it('V94: keeps a retry that fails listed, also with listRefusals: false', async 
 });
 
 it('V94: gives the refusal to a tab that slept while another dismissed it', async () => {
-  const { world, line, tab, client, openTab } = await openField(waiting);
+  const { world, line, tab, client, openTab } = await openField();
   const leader = openTab().client;
   await leader.synced();
   line.delay(100);
@@ -298,7 +295,7 @@ describe('V94: a waiting mutation with a file', () => {
     const world = World.present;
     const site = await world.openSite({ settings: crewSite });
     const { ann, job } = await newCrew(site);
-    const client = await ann.syncedTab({ ...app, ...waiting });
+    const client = await ann.syncedTab({ ...app, waitFor: 'server' });
     const { id: image } = await client.files.add(photoOf(200_000), { filename: 'valve.jpg' });
     return { world, site, ann, job, client, image };
   }

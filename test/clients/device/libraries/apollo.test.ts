@@ -54,6 +54,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     const device = await world.openDevice({ name: 'ann', token: user.token, server: site.at(0) });
     const requests: Headers[] = [];
     const { client, page }: Tab = device.openTab({
+      waitFor: 'device',
       ...options,
       accessToken: () => user.token,
       async fetch(url, init) {

@@ -34,6 +34,7 @@ const device = createClient<typeof collections>({
   accessToken: () => localStorage.getItem('token') ?? undefined,
   storage: indexedDbStorage('notes'),
   sync: [{ collection: 'notes' }],
+  waitFor: 'device',
 });
 
 const watches = new Set<unknown>();

@@ -63,6 +63,7 @@ async function open(options: Partial<ClientOptions> = {}) {
   const openTab = () =>
     device.openTab({
       strictNonNull: true,
+      waitFor: 'device',
       ...options,
       autoSync: true,
       sync: [{ collection: 'chats' }, { collection: 'messages' }],

@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Firewall } from '../../../world/network/proxy.ts';
 import { refusals } from '../shop.ts';
-import { openField, shownBy, write } from './field.ts';
+import { openQueuingField, shownBy, write } from './field.ts';
 
 const isLarge = (body: Buffer) => body.length > 8_192;
 const hasScript = (body: Buffer) => body.includes('<script>');
 
 async function queueBehind(firewall: Firewall, text = '<script>'.padEnd(9_000)) {
-  const field = await openField();
+  const field = await openQueuingField();
   field.proxy.behaviour = { firewall };
   await write(field.client, 'a');
   await write(field.client, 'b', text);
@@ -55,7 +55,7 @@ describe('a mutation is refused, and later mutations go on,', () => {
   });
 
   it('if it is too large for a line that is cut each minute', async () => {
-    const { client, line, slowDown, textOf, sentWithin, stored } = await openField();
+    const { client, line, slowDown, textOf, sentWithin, stored } = await openQueuingField();
     slowDown();
     line.cutEvery(60_000);
     await write(client, 'a', textOf(700_000));
@@ -84,7 +84,7 @@ describe('the status', () => {
   );
 
   it('W57: tells each tab of a large mutation that hangs, until the app cancels it', async () => {
-    const { world, proxy, client, openTab, textOf, stored } = await openField();
+    const { world, proxy, client, openTab, textOf, stored } = await openQueuingField();
     const clients = [client, openTab().client];
     const codes = () => clients.map(({ status }) => status.get().error?.code);
     await world.settled();
@@ -103,7 +103,7 @@ describe('the status', () => {
 
 describe('nothing is refused', () => {
   it.each([403, 413, 'hang'] as const)('if only batches are too large, and get %s', async (answer) => {
-    const { device, proxy, client, textOf, sentWithin, stored } = await openField();
+    const { device, proxy, client, textOf, sentWithin, stored } = await openQueuingField();
     device.goOffline();
     for (let count = 0; count < 60; count += 1) await write(client, `n${count}`, textOf(1_000));
     proxy.behaviour = { firewall: { blocks: isLarge, answer } };
@@ -119,7 +119,7 @@ describe('nothing is refused', () => {
     ['while all mutations fail', 'mutation', 502],
     ['while all mutations hang', 'mutation', 'hang'],
   ] as const)('%s', async (_, word, answer) => {
-    const { world, proxy, client, sentWithin, stored } = await openField();
+    const { world, proxy, client, sentWithin, stored } = await openQueuingField();
     await write(client, 'a');
     await client.synced();
     proxy.behaviour = { firewall: { blocks: (body) => body.includes(word), answer } };
@@ -132,7 +132,7 @@ describe('nothing is refused', () => {
   });
 
   it('behind a proxy that passes one request in five seconds, and names no wait', async () => {
-    const { world, proxy, client, sentWithin, stored } = await openField();
+    const { world, proxy, client, sentWithin, stored } = await openQueuingField();
     let passedAt = world.now;
     function blocks(): boolean {
       if (world.now - passedAt < 5_000) return true;
@@ -154,7 +154,7 @@ describe('nothing is refused', () => {
     ['if one replica of two hangs', 'hang', (count: number) => count % 2 === 0],
     ['if two replicas of three fail', 502, (count: number) => count % 3 > 0],
   ] as const)('%s', async (_, answer, fails) => {
-    const { world, proxy, client, sentWithin, stored } = await openField();
+    const { world, proxy, client, sentWithin, stored } = await openQueuingField();
     const random = world.randomOf('faults');
     proxy.behaviour = { firewall: { blocks: () => fails(proxy.counts.requests, random.fraction()), answer } };
     for (let count = 0; count < 20; count += 1) {

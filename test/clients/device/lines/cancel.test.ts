@@ -6,13 +6,13 @@ import { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';
 import { app, crewSite, imagesAt, newCrew, photoOf, snap } from '../files/crew.ts';
 import { codeOf, refusals } from '../shop.ts';
-import { openField, shownBy, write } from './field.ts';
+import { openQueuingField, shownBy, write } from './field.ts';
 
 const unsentOf = (client: Client) => client.status.get().unsent;
 const isOfB = (body: Buffer) => body.includes('"id":"b"');
 
 it('W54: lists the waiting mutations in all tabs, with the ids of their results and refusals', async () => {
-  const { world, proxy, client, openTab, sentWithin } = await openField();
+  const { world, proxy, client, openTab, sentWithin } = await openQueuingField();
   await openTab().client.synced();
   proxy.behaviour = { firewall: { blocks: isOfB, answer: 403 } };
   const queuedAt = expect.closeTo(Date.now(), -2);
@@ -36,7 +36,7 @@ it('W54: lists the waiting mutations in all tabs, with the ids of their results 
 
 describe.each(['sends', 'follows'])('in the tab that %s, cancel', (role) => {
   async function openTabs() {
-    const field = await openField();
+    const field = await openQueuingField();
     const leader = field.openTab().client;
     await leader.synced();
     return role === 'sends' ? { ...field, client: leader, other: field.client } : { ...field, other: leader };
@@ -111,7 +111,7 @@ it.each([
   ['everything', ['a', 'c']],
   ['answers', ['a', 'b', 'c']],
 ] as const)('a cancellation outlasts a restart, after the line has lost %s', async (lost, notes) => {
-  const { world, device, line, tab, client, openTab, stored } = await openField();
+  const { world, device, line, tab, client, openTab, stored } = await openQueuingField();
   await write(client, 'a');
   await client.synced();
   line.freeze(lost);
@@ -148,7 +148,7 @@ it('cancels a mutation that waits for its file', async () => {
 });
 
 it('cancels many mutations in one step, after a restart', async () => {
-  const { world, device, tab, client, openTab } = await openField();
+  const { world, device, tab, client, openTab } = await openQueuingField();
   device.goOffline();
   for (let count = 0; count < 50; count += 1) await write(client, `n${count}`);
   tab.kill();

@@ -106,3 +106,6 @@ export async function openField(options: Partial<ClientOptions> = {}) {
     },
   };
 }
+
+/** For a test that acts between a mutation's storing and its verdict. */
+export const openQueuingField = (options: Partial<ClientOptions> = {}) => openField({ waitFor: 'device', ...options });

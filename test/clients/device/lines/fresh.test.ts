@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Client, OperationOptions, Result } from '../../../../clients/client/api/types.ts';
 import { upsert } from '../../adapters/members.ts';
-import { openField } from './field.ts';
+import { openQueuingField } from './field.ts';
 
 type Read = (client: Client, query: string, options?: OperationOptions) => Promise<Result>;
 
@@ -16,7 +16,7 @@ const all = '{ notes { nodes { _id } } }';
 const fresh = { fresh: true };
 
 async function openOutdated() {
-  const field = await openField();
+  const field = await openQueuingField();
   await field.tab.close();
   await upsert(field.site.at(0), 'notes', { _id: 'x', job: 'roof' });
   await field.world.settled();
@@ -42,7 +42,7 @@ describe.each(reads)('V93: the first answer of %s', (_, read) => {
   });
 
   it.each(['leads', 'follows'])('is fresh in a running tab that %s', async (role) => {
-    const { site, line, client, openTab } = await openField();
+    const { site, line, client, openTab } = await openQueuingField();
     if (role === 'follows') await openTab().client.synced();
     line.delay(200);
     await upsert(site.at(0), 'notes', { _id: 'x', job: 'roof' });
@@ -65,7 +65,7 @@ describe.each(reads)('V93: the first answer of %s', (_, read) => {
   });
 
   it('comes within 3 seconds if the line has just gone silent', async () => {
-    const { world, line, client } = await openField();
+    const { world, line, client } = await openQueuingField();
     line.freeze();
 
     expect((await world.within(3_000, read(client, all, fresh))).data).toEqual({ notes: { nodes: [] } });

@@ -3,13 +3,13 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Connection } from '../../../../clients/connection/connection.ts';
 import { withoutStreams } from '../../../world/network/fetch.ts';
 import { upsert } from '../../adapters/members.ts';
-import { openField, shownBy, write } from './field.ts';
+import { openQueuingField, shownBy, write } from './field.ts';
 
 const report = '{ report(id: "long") { text } }';
 
 describe('at 32 kbit/s', () => {
   it('W50: a mutation of 700 kB is sent once, and a query of the server waits for it', async () => {
-    const { client, line, slowDown, textOf, sentWithin, stored } = await openField();
+    const { client, line, slowDown, textOf, sentWithin, stored } = await openQueuingField();
     slowDown();
     await write(client, 'large', textOf(700_000));
     await write(client, 'small');
@@ -22,7 +22,7 @@ describe('at 32 kbit/s', () => {
   });
 
   it('a line whose queue an upload has filled is not offline', async () => {
-    const { client, line, slowDown, textOf } = await openField();
+    const { client, line, slowDown, textOf } = await openQueuingField();
     await write(client, 'a');
     await client.synced();
     slowDown();
@@ -33,7 +33,7 @@ describe('at 32 kbit/s', () => {
   });
 
   it('an upload outlasts a pause of the line', async () => {
-    const { world, client, line, slowDown, textOf, sentWithin } = await openField();
+    const { world, client, line, slowDown, textOf, sentWithin } = await openQueuingField();
     slowDown();
     await write(client, 'large', textOf(200_000));
     await world.pass(20_000);
@@ -48,7 +48,7 @@ describe('at 32 kbit/s', () => {
     ['with', {}],
     ['without', { fetch: withoutStreams((url, init) => fetch(url, init)) }],
   ])('a result of 1 MB comes once, %s streams', async (_, options) => {
-    const { world, site, client, line, slowDown, textOf } = await openField(options);
+    const { world, site, client, line, slowDown, textOf } = await openQueuingField(options);
     const text = textOf(1_000_000);
     await upsert(site.at(0), 'reports', { _id: 'long', job: 'roof', text });
     await world.settled();
@@ -61,7 +61,7 @@ describe('at 32 kbit/s', () => {
   });
 
   it.each([false, true])('W52: 300 mutations cost little more than their bytes (cuts: %s)', async (hasCuts) => {
-    const { device, client, line, slowDown, textOf, sentWithin, stored } = await openField();
+    const { device, client, line, slowDown, textOf, sentWithin, stored } = await openQueuingField();
     device.goOffline();
     for (let count = 0; count < 300; count += 1) await write(client, `n${count}`, textOf(2_000));
     device.goOnline();
@@ -76,7 +76,7 @@ describe('at 32 kbit/s', () => {
 });
 
 it('a slow mutation that is repeated counts once', async () => {
-  const { world, client, sentWithin, stored } = await openField({ optimistic: { visitSlowly: () => true } });
+  const { world, client, sentWithin, stored } = await openQueuingField({ optimistic: { visitSlowly: () => true } });
   await client.execute('mutation { visitSlowly }');
   await sentWithin(20_000);
   await world.pass(20_000);
@@ -85,7 +85,7 @@ it('a slow mutation that is repeated counts once', async () => {
 });
 
 it('a fast line takes 300 mutations in a few requests', async () => {
-  const { device, proxy, client, line, textOf, sentWithin } = await openField();
+  const { device, proxy, client, line, textOf, sentWithin } = await openQueuingField();
   device.goOffline();
   for (let count = 0; count < 300; count += 1) await write(client, `n${count}`, textOf(2_000));
   const before = proxy.counts.requests;
@@ -97,7 +97,7 @@ it('a fast line takes 300 mutations in a few requests', async () => {
 
 describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
   it.each([0.5, 3, 5.8, 29, 60.2, 62.1, 3_600])('W51: of %d s, a write arrives within 5 s', async (seconds) => {
-    const { world, tab, client, line, openTab, stored } = await openField();
+    const { world, tab, client, line, openTab, stored } = await openQueuingField();
     await write(client, 'a');
     await client.synced();
     line.delay(200);
@@ -113,7 +113,7 @@ describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
 });
 
 it('W47: synced() notices a socket that a dead spot has swallowed', async () => {
-  const { world, site, client, line } = await openField();
+  const { world, site, client, line } = await openQueuingField();
   await line.deadSpot(1_000);
   await upsert(site.at(0), 'notes', { _id: 'a', job: 'roof' });
 
@@ -123,7 +123,7 @@ it('W47: synced() notices a socket that a dead spot has swallowed', async () => 
 });
 
 it('a page of another origin probes without a preflight', async () => {
-  const { world, device, line } = await openField();
+  const { world, device, line } = await openQueuingField();
   vi.stubGlobal('document', { location: { origin: 'http://127.0.0.1:1' } });
   onTestFinished(() => void vi.unstubAllGlobals());
   const sent = vi.fn((url: string, init: RequestInit) => fetch(url, init));
@@ -139,7 +139,7 @@ it.each([
   [429, 150],
   ['hang', 330],
 ] as const)('a site that answers all requests with %s gets few of them', async (answer, most) => {
-  const { world, proxy, client } = await openField();
+  const { world, proxy, client } = await openQueuingField();
   await write(client, 'a');
   await client.synced();
   proxy.behaviour = { firewall: { blocks: () => true, answer } };

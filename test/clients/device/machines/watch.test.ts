@@ -20,7 +20,7 @@ import { ServerAnswer } from '../../../../clients/device/values/server-answer.ts
 import { ignoring, type Samples, testEachPair } from './pairs.ts';
 
 const request = requestOf('{ n }', {});
-const withAutoSync = { allowsPartial: false, takesHoles: true, strictNonNull: false, budget: {} };
+const withAutoSync = { allowsPartial: false, strictNonNull: false, budget: {} };
 const online: Context = {
   policy: policyOf(request, withAutoSync),
   isConnected: true,
@@ -309,7 +309,7 @@ type Cause = (WatchEvent & { readonly kind: 'deviceLacks' })['cause'];
 
 /** The device has rows for `n`, and the server's values or holes for the rest. */
 function merges(n: number, cause: Cause, ...unfilled: string[]): WatchEvent {
-  const merged = { result: { data: { n }, extensions: {} }, unfilled, kept: [], mixesVersions: false };
+  const merged = { result: { data: { n }, extensions: {} }, unfilled, kept: [] };
   return { ...events.deviceLacks, uncovered: { ...notSynced, merged }, cause };
 }
 
@@ -397,18 +397,17 @@ describe("the user's write to a query that the server answers", () => {
   });
 
   test.each([
-    ['ofOwnWrites', 'ownWrite', 'show device 5'],
-    ['ofOwnWrites', 'sync', 'withhold newHole, startHold'],
-    ['inFirstResult', 'ownWrite', 'withhold newHole, startHold'],
-    ['none', 'ownWrite', 'withhold newHole, startHold'],
-  ] as const)('with a new hole, under the policy %s and caused by %s: %s', (holesOnline, cause, effects) => {
-    const lines = story(states.live, { ...writing, holesOnline }, merges(5, cause, 'hole'));
+    [false, 'ownWrite', 'show device 5'],
+    [false, 'sync', 'withhold newHole, startHold'],
+    [true, 'ownWrite', 'withhold newHole, startHold'],
+  ] as const)('with a new hole, with awaitsValues %s and caused by %s: %s', (awaitsValues, cause, effects) => {
+    const lines = story(states.live, { ...writing, awaitsValues }, merges(5, cause, 'hole'));
 
     expect(lines).toEqual([`liveBehindWrites, keepValues, awaitWrites, ${effects}`]);
   });
 
   test('shows with its hole once the hold has expired offline', () => {
-    const offline = { ...writing, isConnected: false, holesOnline: 'none' } as const;
+    const offline = { ...writing, isConnected: false, awaitsValues: true };
 
     const lines = story(states.reconnecting, offline, merges(5, 'sync', 'hole'), events.holdExpired);
 
@@ -536,16 +535,16 @@ test('each state needs just its own tasks', () => {
 });
 
 test.each([
-  [{}, {}, ['rows', true, 'inFirstResult']],
-  [{ takesHoles: true }, {}, ['rows', false, 'ofOwnWrites']],
-  [{ allowsPartial: true }, { partial: false }, ['rows', true, 'inFirstResult']],
-  [{}, { partial: true }, ['rows', false, 'ofOwnWrites']],
-  [withAutoSync, { awaitsValues: true }, ['rowsAndValues', false, 'none']],
-  [withAutoSync, { fresh: true }, ['caughtUpRows', false, 'ofOwnWrites']],
+  [{}, {}, ['rows', false, false]],
+  [{ allowsPartial: true }, {}, ['rows', true, false]],
+  [{ allowsPartial: true }, { partial: false }, ['rows', false, false]],
+  [{}, { partial: true }, ['rows', true, false]],
+  [withAutoSync, { awaitsValues: true }, ['rowsAndValues', false, true]],
+  [withAutoSync, { fresh: true }, ['caughtUpRows', false, false]],
 ])("the policy of the client's %j and the call's %j is %j", (defaults, options, expected) => {
-  const plain = { allowsPartial: false, takesHoles: false, strictNonNull: false, budget: undefined };
+  const plain = { allowsPartial: false, strictNonNull: false, budget: undefined };
 
   const policy = policyOf(requestOf('{ n }', {}, options), { ...plain, ...defaults });
 
-  expect([policy.startsWith, policy.isAllOrNothing, policy.holesOnline]).toEqual(expected);
+  expect([policy.startsWith, policy.allowsPartial, policy.awaitsValues]).toEqual(expected);
 });

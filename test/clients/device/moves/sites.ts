@@ -78,7 +78,11 @@ export async function openSites(world: World) {
     const lines = { hub: lineTo('hub'), shop: lineTo('shop'), depot: lineTo('depot') };
     let place = first;
     const openTab = (more: Partial<ClientOptions> = {}, load?: ClientBundle) => {
-      const tab = device.openTab({ url: () => `${lines[place].url}/graphql`, ...options, ...more }, load);
+      // The tests move a device while its mutations are under way.
+      const tab = device.openTab(
+        { url: () => `${lines[place].url}/graphql`, waitFor: 'device', ...options, ...more },
+        load,
+      );
       const { client } = tab;
       /** Each different result of the watch. */
       const screens: (string | undefined)[] = [];

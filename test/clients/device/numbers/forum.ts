@@ -101,7 +101,8 @@ export function forum(reserve: number | undefined) {
 export const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 
 export const appOptions: Partial<ClientOptions> = {
-  autoSync: true,
+  // The tests check the numbers that the device gives.
+  waitFor: 'device',
   resolvers,
   // The server's resolver of this mutation chooses another id.
   optimistic: { draft: ({ title }: { title: string }, { upsert }) => upsert('topics', { title }) },

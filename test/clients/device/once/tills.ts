@@ -101,7 +101,7 @@ export async function openTills(world: World) {
     const lineTo = (place: Place) => world.network.openLine(`${name}.${place}`, sites[place].at(0));
     const lines = { hub: lineTo('hub'), shop: lineTo('shop'), depot: lineTo('depot') };
     let place = firstPlace;
-    const { client } = device.openTab({ url: () => `${lines[place].url}/graphql`, autoSync: true, resolvers });
+    const { client } = device.openTab({ url: () => `${lines[place].url}/graphql`, resolvers });
     const screens: (readonly Item[])[] = [];
     client.watch<Items>(query, {}, ({ data }) => void (data && screens.push(data.items.nodes)));
     await world.settled();

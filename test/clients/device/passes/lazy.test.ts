@@ -1,4 +1,4 @@
-/** With `tideline/client/lazy`, the code of offline passes is a download of its own. */
+/** With `tideline/client/early`, the code of offline passes is a download of its own. */
 import { beforeAll, beforeEach, expect, it } from 'vitest';
 import type { ClientBundle } from '../../../world/device.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
@@ -9,7 +9,7 @@ let gated: ClientBundle;
 
 beforeAll(async () => {
   const call = "import('./sites-chunk.ts')";
-  gated = await bundle('./clients/client/lazy.ts', ['chunks/downloaded.ts', call, `download().then(() => ${call})`]);
+  gated = await bundle('./clients/client/early.ts', ['chunks/downloaded.ts', call, `download().then(() => ${call})`]);
 });
 beforeEach(openWorld);
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import { upsert } from '../../adapters/members.ts';
-import { openField } from '../lines/field.ts';
+import { openQueuingField } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 
 const visit = 'mutation { visitSlowly }';
@@ -29,7 +29,7 @@ async function open(...fates: readonly Fate[]) {
     requests.push(name === 'visitSlowly' ? 'attempt' : 'fence');
     return fate(() => globalThis.fetch(address, { ...init, signal: null }));
   };
-  const field = await openField({ fetch });
+  const field = await openQueuingField({ fetch });
   return { ...field, requests, visits: async () => (await field.stored()).visits };
 }
 

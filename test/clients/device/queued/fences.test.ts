@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import { upsert } from '../../adapters/members.ts';
-import { openField } from '../lines/field.ts';
+import { openQueuingField } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 import { refusalsOf } from './clinic.ts';
 
@@ -23,7 +23,7 @@ async function openCutOff(first: FirstAttempt, isInCrew = true) {
     if (first === 'committed') await globalThis.fetch(`${attached.url}/graphql`, init);
     throw new TypeError('Failed to fetch');
   };
-  const field = await openField({ fetch });
+  const field = await openQueuingField({ fetch });
   const { world, site, proxy, line, client } = field;
   const attached = site.at(0);
   const cutOff = site.at(1);

@@ -27,7 +27,7 @@ import { asAdmin, upsert } from '../../adapters/members.ts';
 import { type Artefacts, compileRelay } from '../../relay-artefacts.ts';
 import type * as ApolloExports from '../libraries/apollo-exports.ts';
 import { schemaOf } from '../libraries/schema.ts';
-import { openField, write } from '../lines/field.ts';
+import { openQueuingField, write } from '../lines/field.ts';
 
 const access = { read: anyone, create: anyone, update: anyone };
 const stored = {
@@ -83,7 +83,7 @@ async function open(options: Partial<ClientOptions> = {}) {
   await upsert(server, 'topics', { _id: 't', title: 'old', number: 1 });
   await upsert(server, 'jobs', { _id: 'j' });
   const device = await world.openDevice({ name: 'visitor', server });
-  const tab = device.openTab({ sync: [{ collection: 'topics' }], resolvers, ...options });
+  const tab = device.openTab({ sync: [{ collection: 'topics' }], resolvers, waitFor: 'device', ...options });
   await tab.client.synced();
   device.line.delay(200);
   return {
@@ -249,7 +249,7 @@ describe.each<[string, (tab: Tab) => App | Promise<App>]>([
 describe('the trace of a queued mutation', () => {
   async function openTraced() {
     const entries: LogEntry[] = [];
-    const field = await openField({ log: (entry) => entry.machine === 'mutation' && entries.push(entry) });
+    const field = await openQueuingField({ log: (entry) => entry.machine === 'mutation' && entries.push(entry) });
     const trace = () => entries.map(({ event, to, details }) => [event, to, details?.code ?? []].flat().join(' '));
     return { ...field, entries, trace };
   }

@@ -45,7 +45,7 @@ async function open() {
   const server = (await World.present.openSite({ collections })).at(0);
   await server.ask('mutation { upsertSeat(seat: { _id: "a" }) { __typename } }');
   const device = await World.present.openDevice({ name: 'bob', server });
-  const { client } = device.openTab({ autoSync: true, resolvers, waitFor: 'server' });
+  const { client } = device.openTab({ resolvers });
   await client.preload('{ seats { nodes { guest } } tickets { nodes { guest } } }');
   device.line.delay(300);
   const refusals = () => client.status.get().refused.map(({ error }) => error.code);

@@ -2,14 +2,14 @@
 import { expect, it } from 'vitest';
 import type { Client } from '../../../../clients/client/api/types.ts';
 import { upsert } from '../../adapters/members.ts';
-import { openField, write } from '../lines/field.ts';
+import { openQueuingField, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 
 const roundTrip = 2_000;
 const twoRoundTrips = 2 * roundTrip + 200;
 
 async function openBlocked() {
-  const field = await openField();
+  const field = await openQueuingField();
   const { world, site, device, client } = field;
   device.disk.fail('is blocked');
   await upsert(site.at(0), 'notes', { _id: 'other', job: 'roof' });

@@ -6,7 +6,7 @@ import { storageFaults } from '../../../world/storage/disk.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { addPhoto, app, crewSite, imagesAt, newCrew, photoOf } from '../files/crew.ts';
-import { openField, shownBy, write } from '../lines/field.ts';
+import { openQueuingField, shownBy, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
 
 const hangs = ['hangs', 'hangs in a commit'] as const;
@@ -18,7 +18,10 @@ const nothing = { notes: [], visits: 0 };
 
 async function open(options: Partial<ClientOptions> = {}) {
   const trace: LogEntry[] = [];
-  const field = await openField({ log: (entry) => entry.machine === 'mutation' && trace.push(entry), ...options });
+  const field = await openQueuingField({
+    log: (entry) => entry.machine === 'mutation' && trace.push(entry),
+    ...options,
+  });
   const { world, site, device, client } = field;
   await world.settled();
   return {
@@ -270,7 +273,7 @@ describe('a mutation from memory', () => {
       delayed.push(send);
       return Promise.reject(new TypeError('Failed to fetch'));
     };
-    const { client } = device.openTab({ sync: [{ collection: 'notes' }], fetch });
+    const { client } = device.openTab({ sync: [{ collection: 'notes' }], waitFor: 'device', fetch });
     await world.until(() => client.status.get().isConnected);
 
     expect(codeOf(await client.execute(forbidden))).toBe('FORBIDDEN');
@@ -292,7 +295,7 @@ describe('a mutation from memory', () => {
       await globalThis.fetch(address, init);
       throw new TypeError('Failed to fetch');
     };
-    const { client } = device.openTab({ sync: [{ collection: 'notes' }], fetch });
+    const { client } = device.openTab({ sync: [{ collection: 'notes' }], waitFor: 'device', fetch });
     await world.until(() => client.status.get().isConnected);
 
     expect(codeOf(await write(client, 'b'))).toBe('OUTCOME_UNKNOWN');
@@ -310,7 +313,7 @@ describe('a mutation from memory', () => {
       if (hasExpired) throw new TypeError('Failed to fetch');
       return response;
     };
-    const { client } = device.openTab({ sync: [{ collection: 'notes' }], fetch });
+    const { client } = device.openTab({ sync: [{ collection: 'notes' }], waitFor: 'device', fetch });
     await world.until(() => client.status.get().isConnected);
 
     expect(codeOf(await write(client, 'b'))).toBe('OUTCOME_UNKNOWN');

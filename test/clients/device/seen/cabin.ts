@@ -47,7 +47,7 @@ interface Seat {
   conflicts: { path: string; retained: { value: unknown }[] }[];
 }
 
-export async function openCabin(from: Place, options: Partial<ClientOptions> = { autoSync: true }) {
+export async function openCabin(from: Place, options: Partial<ClientOptions> = {}) {
   const world = World.present;
   const hub = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret } });
   const spoke = await hub.openSpoke('plane', { kind: 'plane' });
@@ -66,7 +66,7 @@ export async function openCabin(from: Place, options: Partial<ClientOptions> = {
   await bobWrites('hub', 'updateSeat(id: "a", increment: { drinks: 2 })');
 
   const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server: servers[from] });
-  const { client } = device.openTab({ optimistic, ...options });
+  const { client } = device.openTab({ optimistic, waitFor: 'device', ...options });
   client.watch('{ seats { nodes { _id row meal drinks } } }', {}, () => {});
   await world.pass(3_000);
   return {

@@ -16,7 +16,7 @@ describe('V28: an online upsert of a row that a colleague has removed', () => {
     device.line.freeze('answers');
     await annWrites('removeRemark(id: "leak")');
 
-    void bob.execute(upsert, {}, { listRefusals: true });
+    void bob.execute(upsert);
 
     await world.pass(1_000);
     expect(await deliver()).toEqual(['DOCUMENT_NOT_FOUND']);
@@ -31,7 +31,7 @@ describe('V28: an online upsert of a row that a colleague has removed', () => {
     await world.settled();
     await annWrites('removeRemark(id: "leak")');
 
-    await client.execute(upsert, {}, { listRefusals: true });
+    await client.execute(upsert);
 
     expect(await deliver(client)).toEqual(['DOCUMENT_NOT_FOUND']);
     expect(await texts()).toBeNull();
@@ -44,7 +44,7 @@ describe('V28: an online upsert of a row that a colleague has removed', () => {
     await asAdmin(site.at(0), 'mutation { erase(collection: "remarks", id: "leak") { __typename } }');
     await world.pass(1_000);
 
-    void bob.execute(upsert, {}, { listRefusals: true });
+    void bob.execute(upsert);
 
     await world.pass(1_000);
     expect(await deliver()).toEqual(['DOCUMENT_NOT_FOUND']);
@@ -58,7 +58,7 @@ describe('V28: an online upsert of a row that a colleague has removed', () => {
     await annWrites('removeRemark(id: "leak")');
     if (list !== 'live') await bob.execute(remarkList);
 
-    await bob.execute(upsert, {}, { listRefusals: true });
+    await bob.execute(upsert);
 
     expect(await deliver()).toEqual([]);
     expect(await texts()).toEqual(['Bob']);
@@ -68,7 +68,7 @@ describe('V28: an online upsert of a row that a colleague has removed', () => {
     const { bob, annWrites, deliver, texts } = await openWorkshop(overBudget);
     await annWrites('removeRemark(id: "leak")');
 
-    await bob.execute(upsert, {}, { listRefusals: true });
+    await bob.execute(upsert);
 
     expect(await deliver()).toEqual([]);
     expect(await texts()).toEqual(['Bob']);
@@ -98,7 +98,7 @@ it.each([
     }
     const update = 'mutation { updateRemark(id: "new", set: { text: "Bob" }) { __typename } }';
 
-    void bob.execute(update, {}, { listRefusals: true });
+    void bob.execute(update);
 
     await world.pass(milliseconds);
     site.at(cutOff).healRedis();

@@ -91,7 +91,7 @@ describe('the removal of a job', () => {
     ['syncs', [{ collection: 'jobs' }]],
     ['lacks', []],
   ])('that the device %s is refused for an edit of a remark that the server had shown before', async (_, sync) => {
-    const { bob, annSets, deliver, texts } = await openWorkshop({ autoSync: undefined, sync, listRefusals: true });
+    const { bob, annSets, deliver, texts } = await openWorkshop({ sync });
     await bob.execute(remarkList);
     await annSets('Ann');
     await bob.synced();
@@ -252,7 +252,7 @@ describe('a form with basedOn()', () => {
 });
 
 it('replaces a row that Bob never loaded if his device has only just started', async () => {
-  const { device, tab, openTab, annSets, deliver, texts } = await openWorkshop({ autoSync: undefined, sync: [] });
+  const { device, tab, openTab, annSets, deliver, texts } = await openWorkshop({ sync: [] });
   await tab.close();
   await annSets('Ann');
   device.line.delay(100);
@@ -266,7 +266,7 @@ it('replaces a row that Bob never loaded if his device has only just started', a
 
 it('keeps the edit that has taken a row out of the scopes', async () => {
   const sync = [{ collection: 'remarks', where: { job: { is: { _id: { eq: 'roof' } } } } }];
-  const { bob, annWrites, deliver, texts } = await openWorkshop({ autoSync: undefined, sync });
+  const { bob, annWrites, deliver, texts } = await openWorkshop({ sync });
   await annWrites('updateRemark(id: "leak", set: { job: "door", text: "Ann" })');
 
   await bob.execute(update);

@@ -81,7 +81,7 @@ export async function openWorkshop(options: Partial<ClientOptions> = {}, client?
   await annWrites('upsertJobs(documents: [{ _id: "roof", title: "Roof" }, { _id: "door", title: "Door" }])');
   await annWrites('upsertRemark(remark: { _id: "leak", job: "roof", text: "first" })');
   const device = await world.openDevice({ name: 'bob', token: await tokenOf({ sub: 'bob' }), server: site.at(1) });
-  const openTab = () => device.openTab({ autoSync: true, resolvers, ...options }, client);
+  const openTab = () => device.openTab({ resolvers, waitFor: 'device', ...options }, client);
   const tab = openTab();
   const open = async (query: string, client: Client = tab.client) => {
     const results: Result[] = [];

@@ -69,8 +69,9 @@ export async function openChat(release?: Release, more: Record<string, string> =
     admin: (mutation: string) => asAdmin(site.at(0), mutation),
     ask: (query: string) => site.at(0).ask(query, {}, bearer(token)),
     stored: async () => JSON.stringify([...(await device.storage.read(''))].filter(([key]) => !/manifest/.test(key))),
-    async openTab(...given: Parameters<typeof device.openTab>) {
-      const tab = device.openTab(...given);
+    /** Its mutations resolve before the server has the values that they change. */
+    async openTab(...[options, load]: Parameters<typeof device.openTab>) {
+      const tab = device.openTab({ waitFor: 'device', ...options }, load);
       await world.settled();
       return tab;
     },

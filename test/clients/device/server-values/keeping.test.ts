@@ -236,7 +236,7 @@ describe('V90: a stored value of an unmounted query goes', () => {
   it('when a client without autoSync leads', async () => {
     const { openTab, stored } = await visit(digest);
 
-    await openTab();
+    await openTab({ autoSync: false });
 
     expect(await stored()).not.toContain('one+two');
   });

@@ -14,7 +14,7 @@ const firstTwo = [{ collection: 'messages', orderBy: [{ n: 'ASC' as const }], fi
 describe('V83: a field that needs the server', () => {
   it('is an error at its path offline, beside the rest', async () => {
     const { device, openTab } = await openChat();
-    const { client } = await openTab({ sync, resolvers: {} });
+    const { client } = await openTab({ sync });
     device.goOffline();
 
     const result = await client.execute('{ digest message(id: "m1") { text loud } }');
@@ -23,27 +23,15 @@ describe('V83: a field that needs the server', () => {
     expect((await client.execute('{ __typename digest }')).data).toBeUndefined();
   });
 
-  it('fails the whole query of a program that names no option for it', async () => {
+  it('V86: shows stored rows beside a list of the server', async () => {
     const { device, openTab } = await openChat();
     const { client } = await openTab({ sync });
-    device.goOffline();
-
-    expect(lineOf(await client.execute(list))).toBe('NOT_SYNCED@');
-    expect((await watch(client, list)).lines).toEqual(['NOT_SYNCED@']);
-  });
-
-  it.each([
-    [{}, ['one Ann Bob Cy']],
-    [{ resolvers: {} }, ['one Ann Bob Cy', 'new Ann Bob Cy (stale)']],
-  ])('V86: shows stored rows beside a list of the server only with an option for it: %j', async (options, expected) => {
-    const { device, openTab } = await openChat();
-    const { client } = await openTab({ sync, ...options });
     const { lines } = await watch(client, '{ message(id: "m1") { text } people { nodes { name } } }');
     device.goOffline();
 
     await client.execute(edit('m1', 'text: "new"'));
 
-    expect(lines).toEqual(expected);
+    expect(lines).toEqual(['one Ann Bob Cy', 'new Ann Bob Cy (stale)']);
   });
 
   it('V84: stays with its document without a selected id, as do its errors', async () => {
@@ -62,7 +50,7 @@ describe('V83: a field that needs the server', () => {
   });
 
   it('V86: shows a typed message at once, and then with its value', async () => {
-    const { client } = await (await openChat()).openTab({ sync, resolvers: {} });
+    const { client } = await (await openChat()).openTab({ sync });
     const { lines } = await watch(client, list);
 
     await client.execute(say);
@@ -240,7 +228,7 @@ describe('V88: partial', () => {
 
     const { lines } = await watch(client, texts);
     await client.execute(edit('m1', 'text: "new"'));
-    expect(lineOf(await client.execute(texts, {}, { partial: false }))).toBe('NOT_SYNCED@');
+    expect(lineOf(await client.execute(texts, {}, { partial: false }))).toBe('NOT_SYNCED@messages');
     expect(lineOf(await client.execute('{ message(id: "m1") { text } }'))).toBe('new');
     device.goOnline();
 

@@ -9,7 +9,7 @@ import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { ProxyBehaviour } from '../../../world/network/proxy.ts';
 import { newMember, votesOn } from '../site.ts';
 import { appOptions, vote } from '../site-app.ts';
-import { connectedness, openScene } from './scene.ts';
+import { connectedness, openScene, withoutRows } from './scene.ts';
 
 const refusing: ProxyBehaviour = { upgrades: 'refuse' };
 const buffering: ProxyBehaviour = { upgrades: 'strip', buffersRequests: true, buffersResponses: true, caches: true };
@@ -51,7 +51,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
   it('the server answers 50 watches', async () => {
     await using scene = await openScene(behaviour);
     scene.device.hasStreams = hasStreams;
-    const { client } = scene.device.openTab();
+    const { client } = scene.device.openTab(withoutRows);
     const watches = Array.from({ length: 50 }, (_, index) => scene.watchTitle(client, `Title${index}`));
     await scene.world.pass(5_000);
 
@@ -72,7 +72,7 @@ it('works through a route that forwards only the body and the token, and awaits 
     response.writeHead(answer.status, { 'content-type': 'application/json' }).end(body);
   });
   scene.device.line.leadTo(scene.world.listen(route));
-  const titles = scene.watchTitle(scene.device.openTab().client);
+  const titles = scene.watchTitle(scene.device.openTab(withoutRows).client);
   await scene.world.pass(30_000);
 
   await scene.retitle('second');
@@ -112,7 +112,7 @@ it('carries presence and Yjs on a page that may open no WebSocket', async () => 
 it('W44: streams where nothing buffers, and polls again once something does', async () => {
   await using scene = await openScene(refusing);
   const { world, proxy } = scene;
-  const titles = scene.watchTitle(scene.device.openTab().client);
+  const titles = scene.watchTitle(scene.device.openTab(withoutRows).client);
   await world.pass(25_000);
   const before = proxy.counts.requests;
   for (let index = 0; index < 10; index += 1) {
@@ -163,7 +163,7 @@ it('W45: of eight tabs, three keep a request waiting, and all hear of a change',
       if (JSON.parse(String(init.body)).tunnel?.read?.waitMilliseconds > 1_000) waiting.add(tab);
       return fetch(url, init);
     };
-    return scene.watchTitle(scene.device.openTab({ fetch: noting }).client);
+    return scene.watchTitle(scene.device.openTab({ ...withoutRows, fetch: noting }).client);
   });
   await scene.world.pass(10_000);
   waiting.clear();
@@ -203,7 +203,7 @@ it.each(['kill', 'stop'] as const)('goes on at the other replica after a %s', as
   await using scene = await openScene(buffering);
   const { world, site, proxy } = scene;
   proxy.upstream.leadTo(site.at(0));
-  const { client } = scene.device.openTab();
+  const { client } = scene.device.openTab(withoutRows);
   const titles = scene.watchTitle(client);
   await world.pass(1_000);
   proxy.upstream.leadTo(site.at(1));

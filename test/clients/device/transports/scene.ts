@@ -6,6 +6,9 @@ import { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';
 import { addBoard, boardsSite, newMember } from '../site.ts';
 
+/** The options of a tab whose watches the server answers. */
+export const withoutRows = { autoSync: false };
+
 export async function openScene(behaviour: ProxyBehaviour, settings: Deployment['settings'] = {}) {
   const world = await World.open();
   const site = await world.openSite({ settings: { ...boardsSite, ...settings }, replicas: 2 });

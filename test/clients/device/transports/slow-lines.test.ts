@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import type { ProxyBehaviour } from '../../../world/network/proxy.ts';
 import { appOptions, vote } from '../site-app.ts';
-import { connectedness, openScene } from './scene.ts';
+import { connectedness, openScene, withoutRows } from './scene.ts';
 
 /** 32 kbit/s, at which a megabyte takes 250 s. */
 const bytesPerSecond = 4_000;
@@ -12,7 +13,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
   ['a tunnel', { upgrades: 'refuse' }, true],
   ['a tunnel without streams', { upgrades: 'refuse', buffersResponses: true }, false],
 ])('over %s', (_, behaviour, hasStreams) => {
-  async function openTab(options = {}) {
+  async function openTab(options: Partial<ClientOptions> = withoutRows) {
     const scene = await openScene(behaviour);
     scene.device.hasStreams = hasStreams;
     const { client } = scene.device.openTab(options);
@@ -45,7 +46,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
     scene.slowDown();
 
     await scene.retitle(megabyte);
-    const others = [1, 2].map(() => scene.watchTitle(scene.device.openTab().client));
+    const others = [1, 2].map(() => scene.watchTitle(scene.device.openTab(withoutRows).client));
     await scene.world.pass(950_000);
 
     expect([scene.titles, ...others].map((titles) => titles.indexOf(megabyte))).toEqual([1, 0, 0]);
@@ -113,7 +114,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
     await using scene = await openTab(appOptions);
     const over = scene.line.deadSpot(6_000);
     await scene.retitle('second');
-    await scene.client.execute(vote, { card: scene.card });
+    await scene.client.execute(vote, { card: scene.card }, { waitFor: 'device' });
 
     await over;
     await scene.world.pass(5_000);
@@ -126,7 +127,7 @@ it('L86: pieces are compressed where messages are', async () => {
   await using scene = await openScene({}, { COMPRESSION: 'all' });
   await scene.retitle(megabyte);
 
-  const titles = scene.watchTitle(scene.device.openTab().client);
+  const titles = scene.watchTitle(scene.device.openTab(withoutRows).client);
   await scene.world.settled();
 
   expect(titles.at(-1) === megabyte).toBe(true);
