@@ -2,7 +2,7 @@
 import { createClient, indexedDbStorage } from '../../clients/client/client.ts';
 
 const url = String(new URLSearchParams(location.search).get('server'));
-const client = createClient({ url, storage: indexedDbStorage(url), autoSync: true, waitFor: 'server' });
+const client = createClient({ url, storage: indexedDbStorage(url) });
 
 /** Resolves once a watch shows the note with this field, and keeps it open as a screen does. */
 const show = (field: string) =>

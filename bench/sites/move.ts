@@ -82,6 +82,7 @@ class Device implements AsyncDisposable {
       url: [urlOf(toSpoke), urlOf(toHub)],
       accessToken: () => token,
       sync: [{ collection: 'orders', where: { shopId: { eq: 's0' } } }],
+      waitFor: 'device',
       webSocketImpl: WebSocket,
     });
     this.client.watch<{ order: { cents: number } | null }>(

@@ -37,7 +37,7 @@ function withDevice(screens: readonly Screen[]): Join {
   const storagesByUser = new Map<string, DeviceStorage>();
   return async (url, token, user) => {
     const storage = entryOf(storagesByUser, user, memoryStorage);
-    const client = createClient({ url, accessToken: () => token, webSocketImpl: WebSocket, storage, autoSync: true });
+    const client = createClient({ url, accessToken: () => token, webSocketImpl: WebSocket, storage });
     const app = new App(() => mountOn(client));
     for (const screen of screens) await app.navigate(screen);
     await client.synced();

@@ -36,7 +36,7 @@ async function measureZero(options: Options) {
 
 const methodOf = ({
   runs,
-}: Options) => `One of 200 members may read all issues of a workspace, under a membership rule. The client has \`autoSync: true\`, IndexedDB and
+}: Options) => `One of 200 members may read all issues of a workspace, under a membership rule. The client has \`autoSync\`, IndexedDB and
 no scopes. The server is embedded and has its default settings, but allows the page's origin. Headless Chromium shares the machine with it, on a line of
 ${(8 * quality.bytesPerSecond) / 1e6} Mbit/s with a round trip of ${quality.roundTripMilliseconds} ms. Zero has PostgreSQL, one sync worker, and the same queries and indexes. It checks the membership once for each query.
 

@@ -18,14 +18,12 @@ export const isLive = ({ query }: Example): boolean => query.startsWith('subscri
 
 export const variablesOf = ({ variables }: Example): string => JSON.stringify(JSON.parse(variables), undefined, 2);
 
-/** @param synced the collection, if it has a definition: a device keeps no other */
-export const clientSetup = ({ url, needsToken }: Endpoint, synced: string | undefined): string =>
+export const clientSetup = ({ url, needsToken }: Endpoint): string =>
   `import { createClient, memoryStorage } from 'tideline/client';
 
 const client = createClient({
   url: ${JSON.stringify(url)},${needsToken ? '\n  accessToken: () => token,' : ''}
   storage: memoryStorage(), // To work offline in a browser: indexedDbStorage('app')
-  sync: [${synced === undefined ? '' : `{ collection: ${JSON.stringify(synced)} }`}],
 });`;
 
 export function clientCall(example: Example): string {

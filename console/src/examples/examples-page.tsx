@@ -7,7 +7,6 @@ import { Page, Section } from '../components/page.tsx';
 import { Empty, Failure, Loading } from '../components/states.tsx';
 import { useAddress } from '../data/address.ts';
 import { useCollectionNames } from '../data/collections.ts';
-import { useDefinition } from '../document/definition.ts';
 import { clientCall, clientSetup, curlCall, type Example, graphiqlUrl, variablesOf } from './calls.ts';
 import { endpoint, examplesQuery } from './examples.ts';
 
@@ -20,7 +19,6 @@ export default function ExamplesPage() {
   const { names, usual, ...listed } = useCollectionNames();
   const collection = parameters.get('collection') ?? usual;
   const { data, error, isLoading, reload } = useRequest(examplesQuery, { collection }, { skip: collection === '' });
-  const { definition } = useDefinition(collection);
   const examples = data?.replica.inspection.examples ?? [];
   const isForAdmin = examples.some((example) => example.isForAdmin);
   const forms = isForAdmin ? ['GraphQL', 'curl'] : ['GraphQL', 'tideline/client', 'curl'];
@@ -58,7 +56,7 @@ export default function ExamplesPage() {
       )}
       {form === 'tideline/client' && (
         <Section title="Connect">
-          <Snippet name="Code" text={clientSetup(endpoint, definition ? collection : undefined)} />
+          <Snippet name="Code" text={clientSetup(endpoint)} />
         </Section>
       )}
       {examples.map((example) => (

@@ -10,10 +10,7 @@ const makeClient = () =>
   createClient({
     url: '/graphql',
     storage: indexedDbStorage('tasks'),
-    autoSync: true,
     resolvers,
-    // A mutation shows at once. Online, it resolves with the server's result or refusal.
-    waitFor: 'server',
   });
 
 /** Surrounds the pages of a user who is signed in. */

@@ -8,8 +8,5 @@ export const client = createClient<typeof collections>({
   url: '/graphql',
   accessToken,
   storage: indexedDbStorage('notes'),
-  autoSync: true,
   resolvers,
-  // A mutation shows at once. Online, it resolves with the server's result or refusal.
-  waitFor: 'server',
 });

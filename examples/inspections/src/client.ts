@@ -11,6 +11,8 @@ import { token } from './session.ts';
 export const client = createClient<Collections>({
   url: '/graphql',
   accessToken: () => token,
+  // A crew on a weak line goes on as soon as the phone has stored a write.
+  waitFor: 'device',
   ...(token && { storage: indexedDbStorage('inspections'), ...offline }),
 });
 if (token) client.preload(fieldWork).catch(console.warn);

@@ -22,6 +22,7 @@ export const client = createClient({
   url: [settings.spokeUrl, settings.hubUrl],
   accessToken: () => localStorage.getItem(tokenKey),
   storage: indexedDbStorage(`till of ${clerk}`),
-  autoSync: true,
   resolvers,
+  // A sale does not wait for the server. The page lists its refusals.
+  waitFor: 'device',
 });

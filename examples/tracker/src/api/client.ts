@@ -15,7 +15,9 @@ const url = '/graphql';
 export const client = createClient<Collections>({
   url,
   accessToken: () => accessToken,
-  ...(userId && { storage: indexedDbStorage(storageName), autoSync: true, resolvers }),
+  ...(userId && { storage: indexedDbStorage(storageName), resolvers }),
+  // A dialog closes as soon as the browser has stored its write.
+  waitFor: 'device',
 });
 
 /** Offline, a user also searches, opens other issues and founds workspaces. The access rules are the only filter. */
