@@ -5,39 +5,18 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compilerErrors } from '../servers/compiler.ts';
 import { root } from '../tidy/source-files.ts';
-import { type Block, blocksOf, guidePages, partOfPage, senderOf } from './pages.ts';
+import {
+  blocksOf,
+  guidePages,
+  isRunElsewhere,
+  isRunHere,
+  isTypeScript,
+  offlineParts,
+  partOfPage,
+  senderOf,
+} from './pages.ts';
 import { RunningPage } from './running-page.ts';
 
-/** The tags (the word after the language) of blocks that other tests run, such as test/guide/proxies.test.ts. */
-const runElsewhere: ReadonlySet<string> = new Set([
-  'proxy',
-  'replicas',
-  'vite',
-  'caddy',
-  'next',
-  'page',
-  'reconnect',
-  'settings',
-  'generated',
-  'accounts',
-  'hub',
-  'spoke',
-  'undo',
-  'test',
-]);
-
-const isRunElsewhere = ({ tag, testNote }: Block): boolean => runElsewhere.has(tag) || testNote !== undefined;
-
-const isRunHere = (block: Block): boolean =>
-  !isRunElsewhere(block) &&
-  (/^(graphql|json|text)$/.test(block.language) ||
-    /^(collections|access|env)$/.test(block.tag) ||
-    (/^(run|watch)$/.test(block.tag) && /^(sh|ts)$/.test(block.language)));
-
-/** Blocks with these tags import other files: see test/clients/typed.test.ts and test/guide/testing.test.ts. */
-const isTypeScript = ({ language, tag }: Block): boolean => language === 'ts' && !/^(generated|test)$/.test(tag);
-
-const offlineParts: ReadonlySet<string> = new Set(['Start', 'Build', 'Offline', 'Recipes']);
 const partsForApps: ReadonlySet<string> = new Set([...offlineParts, 'Clients', 'Coming from']);
 
 describe.each(guidePages)('%s', (page) => {

@@ -81,3 +81,36 @@ export const taggedIn = ({ text }: Block): readonly string[] =>
 /** Replaces the address of the guide's server by that of a test's server. */
 export const withAddress = (text: string, url: string): string =>
   text.replaceAll(/\b(?:127\.0\.0\.1|localhost):4000\b/g, new URL(url).host);
+
+/** The tags (the word after the language) of blocks that other tests run, such as test/guide/proxies.test.ts. */
+const runElsewhere: ReadonlySet<string> = new Set([
+  'proxy',
+  'replicas',
+  'vite',
+  'caddy',
+  'next',
+  'page',
+  'reconnect',
+  'settings',
+  'generated',
+  'accounts',
+  'hub',
+  'spoke',
+  'undo',
+  'test',
+]);
+
+export const isRunElsewhere = ({ tag, testNote }: Block): boolean => runElsewhere.has(tag) || testNote !== undefined;
+
+/** Whether guide.test.ts runs the block. */
+export const isRunHere = (block: Block): boolean =>
+  !isRunElsewhere(block) &&
+  (/^(graphql|json|text)$/.test(block.language) ||
+    /^(collections|access|env)$/.test(block.tag) ||
+    (/^(run|watch)$/.test(block.tag) && /^(sh|ts)$/.test(block.language)));
+
+/** Blocks with these tags import other files: see test/clients/typed.test.ts and test/guide/testing.test.ts. */
+export const isTypeScript = ({ language, tag }: Block): boolean => language === 'ts' && !/^(generated|test)$/.test(tag);
+
+/** An offline device runs the operations of these parts too. */
+export const offlineParts: ReadonlySet<string> = new Set(['Start', 'Build', 'Offline', 'Recipes']);

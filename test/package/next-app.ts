@@ -59,18 +59,24 @@ export class NextApp implements AsyncDisposable {
     };
   }
 
+  /** @param folder has the template with its packages */
+  static async inFolder(folder: App): Promise<NextApp> {
+    const pagePort = await freePort();
+    const app = new NextApp(folder, pagePort, await freePort());
+    await app.edit('package.json', '3000', String(pagePort));
+    return app;
+  }
+
   /** A second build would take long, so the app also has next.md's files, at /tasks, and the notes of teams.md. */
   static async create(): Promise<NextApp> {
     const { tarball, modules } = await installed();
     const folder = await emptyFolder();
     await run(join(modules, '.bin/create-tideline'), [folder.path, tarball, '--template', 'next']);
     await npmInstall(folder.path);
-    const pagePort = await freePort();
-    const app = new NextApp(folder, pagePort, await freePort());
+    const app = await NextApp.inFolder(folder);
     for (const { text } of blocksOf('docs/clients/next.md').filter(({ language }) => language === 'tsx'))
       await app.write(text.slice('// '.length, text.indexOf('\n')), withAddress(text, app.#tidelineUrl));
     await addNotes(folder.path);
-    await app.edit('package.json', '3000', String(pagePort));
     return app;
   }
 

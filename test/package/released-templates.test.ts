@@ -1,194 +1,153 @@
 /**
- * Programs keep working: the apps that each release generated run unchanged on today's package. Preview 1 had no
- * template, and next-released.test.ts has the template `next`.
+ * Programs keep working: an app that the last release generated takes today's package by the steps of upgrades.md. A tab
+ * that is open meanwhile keeps syncing.
  */
+import { randomUUID } from 'node:crypto';
 import { copyFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { type Browser, openBrowser } from '../browser/browser.ts';
-import { addIssue, button, card, stateOf, titlesIn } from '../browser/tracker/page.ts';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { openBrowser } from '../browser/browser.ts';
+import { lastRelease } from '../releases/fixtures.ts';
 import { unpackRelease } from '../releases/running.ts';
 import { startChild } from '../servers/child.ts';
+import { allowAnswer } from '../servers/failure-guard.ts';
 import { freePort } from '../servers/free-port.ts';
-import { program } from '../servers/programs.ts';
-import { root } from '../tidy/source-files.ts';
 import { emptyFolder, installed, installMilliseconds, npmInstall, ownTests, run } from './installed.ts';
-import { interrupt, plainEnvironment, within } from './next-app.ts';
+import {
+  addTask,
+  createTeam,
+  expectStatus,
+  expectTasks,
+  NextApp,
+  plainEnvironment,
+  untilKept,
+  within,
+} from './next-app.ts';
 
-interface Template {
-  readonly version: string;
-  readonly commit: string;
-  /** How many tests of Vitest it has beside its table of access. */
-  readonly tests: number;
+const patient = { timeout: 2 * installMilliseconds };
+
+let source: string;
+let releasedTarball: string;
+beforeAll(async () => {
+  source = await unpackRelease(lastRelease);
+  await run(process.execPath, ['scripts/build.js', 'package'], { cwd: source });
+  // The apps do not need the console, which `prepack` would build.
+  await run('npm', ['pkg', 'delete', 'scripts.prepack', 'scripts.prepare'], { cwd: source });
+  const { stdout } = await run('npm', ['pack', '--silent'], { cwd: source });
+  releasedTarball = join(source, stdout.trim());
+}, installMilliseconds);
+afterAll(() => rm(source, { recursive: true }));
+
+/** Runs the release's own generator, and installs the release's package. */
+async function generate(template: string) {
+  const app = await emptyFolder();
+  const generator = join(source, 'create-tideline/create.js');
+  await run(process.execPath, [generator, app.path, releasedTarball, '--template', template]);
+  await npmInstall(app.path);
+  return app;
 }
 
-const timeout = 2 * installMilliseconds;
-
-/**
- * Runs the release's own generator, and installs today's package. The generator takes the tracker from the tarball that
- * it gets, so it gets one with the release's tracker, which today's then replaces.
- */
-async function generate(commit: string, folder: string, ...flags: readonly string[]): Promise<void> {
+async function upgrade(folder: string): Promise<void> {
   const { tarball } = await installed();
-  const source = await unpackRelease(commit);
-  onTestFinished(() => rm(source, { recursive: true }));
-  const released = join(source, basename(tarball));
-  const archive = ['archive', '--prefix=package/', '--output', released, commit, 'examples'];
-  await run(program('git'), archive, { cwd: root });
-  await run(process.execPath, [join(source, 'create-tideline/create.js'), folder, released, ...flags]);
-  await copyFile(tarball, join(folder, basename(tarball)));
-  await npmInstall(folder);
+  // Until the next release, both tarballs have the same name.
+  const copy = join(folder, `next-${basename(tarball)}`);
+  await copyFile(tarball, copy);
+  await npmInstall(folder, copy);
 }
 
-/** @param script one that checks the types, as each template's `build` does */
-async function expectOwnChecks(cwd: string, script: string, tests: number): Promise<void> {
-  await run('npm', ['run', script], { cwd, env: plainEnvironment });
-  const output = tests > 0 ? await ownTests(cwd) : (await run('npm', ['test'], { cwd, env: plainEnvironment })).stdout;
-  expect(output).toContain('lines hold');
-  if (tests > 0) expect(output).toContain(`Tests  ${tests} passed`);
+async function openTab(): Promise<Page> {
+  const browser = await openBrowser();
+  onTestFinished(() => browser[Symbol.asyncDispose]());
+  const tab = await browser.context.newPage();
+  tab.setDefaultTimeout(within.timeout);
+  return tab;
 }
 
-/** An app's Vite, which starts its server. Both keep their ports over a restart. */
-async function viteOf(cwd: string) {
+const expectNotes = (tab: Page, ...notes: readonly string[]) =>
+  expect.poll(() => tab.locator('li').allTextContents(), within).toEqual(notes);
+
+const like = (tab: Page) => tab.getByRole('button', { name: 'Like Buy milk' }).click();
+
+async function addNote(tab: Page, text: string): Promise<void> {
+  await tab.getByLabel('New note').fill(text);
+  await tab.getByLabel('New note').press('Enter');
+  await expect.poll(() => tab.getByLabel('New note').inputValue(), within).toBe('');
+}
+
+it('The default template passes its checks after the upgrade, and its open tab keeps syncing', patient, async () => {
+  await using app = await generate('notes');
   const port = await freePort();
-  const pagePort = await freePort();
-  const url = `http://localhost:${pagePort}`;
-  const readyUrl = `http://127.0.0.1:${port}/health/ready`;
-  const options = { cwd, env: { ...plainEnvironment, PORT: String(port) }, detached: true };
-  const statusOf = (address: string) =>
-    fetch(address).then(
-      ({ status }) => status,
-      () => 'down',
-    );
-
-  async function startWith(command: string, args: readonly string[]) {
-    const child = startChild(command, [...args, '--port', String(pagePort), '--strictPort'], options);
-    async function stop(): Promise<void> {
-      if (child.process.signalCode === null) await interrupt(child);
-      for (const address of [url, readyUrl]) await expect.poll(() => statusOf(address), within).toBe('down');
-    }
-    onTestFinished(stop);
-    await child.said('Local:');
-    await expect.poll(() => statusOf(readyUrl), within).toBe(200);
-    return { said: child.said, stop };
+  const url = `http://127.0.0.1:${port}`;
+  const options = { cwd: app.path, env: { ...plainEnvironment, PORT: String(port), PUBLIC_DIR: 'dist' } };
+  async function buildAndStart() {
+    await run('npm', ['run', 'build'], options);
+    const server = startChild(process.execPath, ['node_modules/.bin/tideline'], options);
+    onTestFinished(() => server.end('SIGTERM'));
+    await expect.poll(() => fetch(`${url}/health/ready`), within).toMatchObject({ status: 200 });
+    return server;
   }
+  const released = await buildAndStart();
+  const openAllAlong = await openTab();
+  await openAllAlong.goto(url);
+  await addNote(openAllAlong, 'Buy milk');
+  await untilKept(openAllAlong);
 
-  return {
-    start: (script: string) => startWith('npm', ['run', script, '--']),
-    /** What the script `preview` runs after its build. */
-    serveBuilt: (...flags: readonly string[]) =>
-      startWith(process.execPath, ['node_modules/vite/bin/vite.js', 'preview', ...flags]),
-    async open({ context }: Browser): Promise<Page> {
-      const tab = await context.newPage();
-      tab.setDefaultTimeout(within.timeout);
-      await tab.goto(url);
-      return tab;
-    },
-  };
-}
+  await released.end('SIGTERM');
+  await like(openAllAlong);
+  await expectStatus(openAllAlong, 'Offline, 1 waiting');
+  await upgrade(app.path);
+  const output = await ownTests(app.path);
+  const upgraded = await buildAndStart();
+  const openedLater = await openTab();
+  await openedLater.goto(url);
 
-const untilStored = (tab: Page) => tab.evaluate('navigator.serviceWorker.ready');
-
-describe('The template notes', () => {
-  const items = (tab: Page) => expect.poll(() => tab.locator('li').allTextContents(), within);
-  const status = (tab: Page) => expect.poll(() => tab.getByRole('status').textContent(), within);
-
-  async function add(tab: Page, text: string): Promise<void> {
-    await tab.getByLabel('New note').fill(text);
-    await button(tab, 'Add').click();
-    await expect.poll(() => tab.getByLabel('New note').inputValue(), within).toBe('');
+  expect(output).toContain('lines hold');
+  expect(output).toMatch(/Tests {2}\d+ passed/);
+  await expectNotes(openedLater, 'Buy milk♥ 1');
+  await like(openedLater);
+  await addNote(openAllAlong, 'Make tea');
+  for (const tab of [openAllAlong, openedLater]) {
+    await expectNotes(tab, 'Buy milk♥ 2', 'Make tea♥ 0');
+    await expectStatus(tab, 'Online');
   }
-
-  /** The tabs are of two browsers, so only the server can tell one of the other's write. */
-  async function expectLive(left: Page, right: Page): Promise<void> {
-    await add(left, 'Buy milk');
-    await button(right, 'Like Buy milk').click();
-    await items(left).toEqual(['Buy milk♥ 1']);
-  }
-
-  it.each<Template>([
-    { version: 'Preview 2', commit: '2786244', tests: 0 },
-    { version: '0.1.0', commit: '1d97a457', tests: 0 },
-  ])('of $version passes its checks, and is live', { timeout }, async ({ commit, tests }) => {
-    await using app = await emptyFolder();
-    await generate(commit, app.path);
-    await expectOwnChecks(app.path, 'build', tests);
-    const vite = await viteOf(app.path);
-    const running = await vite.start('dev');
-    await using ann = await openBrowser();
-    await using bob = await openBrowser();
-
-    await expectLive(await vite.open(ann), await vite.open(bob));
-
-    await running.stop();
-  });
-
-  it.each<Template>([
-    { version: '0.2.0', commit: '0697735b', tests: 3 },
-    { version: '0.3.0', commit: '9fcc75e0', tests: 3 },
-  ])('of $version passes its checks, is live, and works offline', { timeout }, async ({ commit, tests }) => {
-    await using app = await emptyFolder();
-    await generate(commit, app.path);
-    await expectOwnChecks(app.path, 'build', tests);
-    const vite = await viteOf(app.path);
-    const first = await vite.serveBuilt();
-    await using ann = await openBrowser();
-    await using bob = await openBrowser();
-    const left = await vite.open(ann);
-    const right = await vite.open(bob);
-    await expectLive(left, right);
-    await untilStored(left);
-
-    await first.stop();
-    await left.reload();
-    await button(left, 'Like Buy milk').click();
-    await add(left, 'Make tea');
-    await status(left).toBe('Offline, 2 waiting');
-    const second = await vite.serveBuilt();
-
-    await status(left).toBe('Online');
-    await items(right).toEqual(['Buy milk♥ 2', 'Make tea♥ 0']);
-    await second.stop();
-  });
+  await upgraded.end('SIGTERM');
 });
 
-describe('The template tracker', () => {
-  async function signIn(tab: Page, account: string): Promise<Page> {
-    await tab.getByRole('button', { name: account }).click();
-    await titlesIn(tab).toHaveLength(12);
-    return tab;
-  }
+it('The template next passes its checks after the upgrade, and its open tab keeps syncing', patient, async () => {
+  // The rewrites of Next.js answer 500 while Tideline is away.
+  for (const path of ['/graphql', '/api/auth']) allowAnswer(500, path);
+  await using app = await NextApp.inFolder(await generate('next'));
+  const settings = { BETTER_AUTH_SECRET: randomUUID() };
+  await app.run('build');
+  await app.serve(settings);
+  const tab = await openTab();
+  await app.signUp(tab, 'ann');
+  await createTeam(tab, 'Crew');
+  await addTask(tab, 'Before');
+  await untilKept(tab);
 
-  it.each<Template>([
-    { version: '0.1.0', commit: '1d97a457', tests: 0 },
-    { version: '0.2.0', commit: '0697735b', tests: 5 },
-    { version: '0.3.0', commit: '9fcc75e0', tests: 5 },
-  ])('of $version passes its checks, is live, and works offline', { timeout }, async ({ commit, tests }) => {
-    await using app = await emptyFolder();
-    await generate(commit, app.path, '--template', 'tracker');
-    // The script `preview` builds the page.
-    await expectOwnChecks(app.path, 'typecheck', tests);
-    const vite = await viteOf(app.path);
-    const first = await vite.start('preview');
-    await first.said('The tracker is ready');
-    await using alex = await openBrowser();
-    await using kim = await openBrowser();
-    const left = await signIn(await vite.open(alex), 'alex@example.com');
-    const right = await signIn(await vite.open(kim), 'kim@example.com');
-    await addIssue(left, 'Mend the fence');
-    await card(right, 'Mend the fence').waitFor();
-    await untilStored(left);
+  await app.stop();
+  await addTask(tab, 'During');
+  await expectStatus(tab, 'Offline, 1 waiting');
+  await upgrade(app.path);
+  await app.run('build');
+  expect(await ownTests(app.path)).toContain('Tests  1 passed');
+  await app.serve(settings);
 
-    await first.stop();
-    await left.reload();
-    await addIssue(left, 'Plant tulips');
-    await stateOf(left).toEqual(['Offline', '1 change waiting']);
-    const second = await vite.serveBuilt('--outDir', 'node_modules/.preview');
+  await expectStatus(tab, 'Online');
+  const upgradedTab = await tab.context().newPage();
+  await upgradedTab.goto(tab.url());
+  await addTask(upgradedTab, 'After');
+  for (const each of [tab, upgradedTab]) await expectTasks(each, 'After', 'During', 'Before');
+  await expect.poll(async () => (await tab.context().request.get(tab.url())).text(), within).toContain('>After<');
+});
 
-    await card(right, 'Plant tulips').waitFor();
-    await stateOf(left).toEqual([]);
-    await titlesIn(left).toHaveLength(14);
-    await second.stop();
-  });
+it('The template tracker passes its checks after the upgrade', patient, async () => {
+  await using app = await generate('tracker');
+
+  await upgrade(app.path);
+
+  await run('npm', ['run', 'typecheck'], { cwd: app.path, env: plainEnvironment });
+  expect(await ownTests(app.path)).toMatch(/Tests {2}\d+ passed/);
 });

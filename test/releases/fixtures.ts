@@ -87,9 +87,11 @@ const unpacked = (release: string, name: string): string =>
 
 export const readSite = (release: string, name: string): StoredSite => JSON.parse(unpacked(release, `site-${name}`));
 
-/** The first is that of the release's own collections.ts. */
-export const readSchemas = (release: string): readonly [ServedSchema, ...ServedSchema[]] =>
-  JSON.parse(unpacked(release, 'schemas'));
+/** The release's own collections.ts. */
+export const readCollections = (release: string): string => JSON.parse(unpacked(release, 'collections'));
+
+/** Only the last release has this fixture, and those of its members and its surface. */
+export const readSchemas = (): readonly ServedSchema[] => JSON.parse(unpacked(lastRelease, 'schemas'));
 
 export const hasFixture = (release: string, name: string): boolean => existsSync(pathOf(release, `${name}.json.br`));
 
@@ -104,7 +106,7 @@ export const readDevice = (release: string, kind: string): StoredDevice =>
   JSON.parse(unpacked(release, `device-${kind}`));
 
 /** The paths of members.ts. */
-export const readMembers = (release: string): readonly string[] => JSON.parse(unpacked(release, 'members'));
+export const readMembers = (): readonly string[] => JSON.parse(unpacked(lastRelease, 'members'));
 
 export async function writePacked(release: string, name: string, json: unknown): Promise<void> {
   const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };

@@ -69,7 +69,7 @@ const devices = releases().flatMap((release) =>
   storageKinds.flatMap((kind) => (hasFixture(release, `device-${kind}`) ? { release, kind } : [])),
 );
 
-describe.each(devices)('a $kind device of $release', ({ release, kind }) => {
+describe.each(devices)('the $kind device of $release', ({ release, kind }) => {
   it("shows its rows and its unsent writes, with the server's values if it kept them", async () => {
     const { client } = await openDevice(release, kind);
     const isScoped = kind === 'scoped';

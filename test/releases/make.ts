@@ -31,7 +31,7 @@ import { ExportedTypes } from './members.ts';
 import { dumpRedis } from './redis-dump.ts';
 import * as scenario from './scenario.ts';
 import * as shops from './shops.ts';
-import { packageIn, surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
+import { surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
 import * as till from './till.ts';
 
 const [release = ''] = process.argv.slice(2);
@@ -73,7 +73,6 @@ async function embedded(): Promise<void> {
   const { requests, resume } = await scenario.lastRequests(server);
   const known = { answers: await scenario.record(server, requests), downloads, resume };
   await save('embedded', { ...known, folder: await server.folderAfter('SIGTERM') });
-  if (!('backup' in packageIn(root).scripts)) return;
   await using again = await start('embedded');
   run('npm', ['run', '-s', 'backup', '--', 'backup', '--url', again.url], again.settings);
   await save('backup', { ...known, backup: await readFiles(join(root, 'backup')) });
@@ -347,6 +346,7 @@ function commands(): readonly string[] {
 async function serverFixtures(): Promise<void> {
   await mkdir(pathOf(release), { recursive: true });
   const sample = await readFile(join(root, 'collections.ts'), 'utf8');
+  await writePacked(release, 'collections', sample);
   await writePacked(release, 'schemas', [...(await schemasOf(sample)), ...(await schemasOf(scenario.takenNames))]);
   using types = new ExportedTypes(root);
   await writePacked(release, 'members', types.paths());

@@ -9,7 +9,7 @@ import { openSystem, type System } from '../../server/system.ts';
 import type { RedisServer } from '../servers/redis.ts';
 import { there } from '../servers/there.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
-import { readSchemas, type StoredSite, writeFiles } from './fixtures.ts';
+import { readCollections, type StoredSite, writeFiles } from './fixtures.ts';
 import { loadRedis } from './redis-dump.ts';
 
 export async function openSite(release: string, site: StoredSite, redis?: RedisServer) {
@@ -23,7 +23,7 @@ export async function openSite(release: string, site: StoredSite, redis?: RedisS
   const system = openSystem('silent');
   const since = Date.now() - site.madeAt;
   const timers = { ...system.timers, now: () => Date.now() - since };
-  await writeFile(settings.COLLECTIONS, site.definitions ?? readSchemas(release)[0].definitions);
+  await writeFile(settings.COLLECTIONS, site.definitions ?? readCollections(release));
   if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
   if (site.redis) await loadRedis(there(redis, 'Redis').client, site.redis);
   if (site.backup) {

@@ -2,7 +2,7 @@
  * What programs rely on besides the schema, as lines such as `setting PORT`. It is read alike from a release
  * and from this code.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const matches = (text: string, pattern: RegExp): readonly string[] =>
@@ -29,15 +29,13 @@ export function surfaceOfFiles(root: string): readonly string[] {
   const exported = entriesOf(root).flatMap(({ entry, source }) =>
     exportedNames(join(root, source)).map((name) => `export ${entry} ${name}`),
   );
-  // Releases have these files in different places.
-  const readFirst = (...paths: readonly string[]) => read(paths.find((path) => existsSync(join(root, path))) ?? '');
   // test/server/config/table.test.ts holds this table to the code.
-  const settings = readFirst('docs/guide/configuration.md', 'docs/guide/operations.md', 'docs/operations.md');
+  const settings = read('docs/guide/configuration.md');
   return [
     ...Object.keys(scripts).flatMap((name) => (name.includes(':') ? [] : [`script ${name}`])),
     ...exported,
     ...matches(settings, /^\| `([A-Z_]+)` /gm).map((name) => `setting ${name}`),
-    ...matches(readFirst('common/errors.ts', 'errors.ts'), /\bcode = '([A-Z_]+)'/g).map((code) => `error ${code}`),
+    ...matches(read('common/errors.ts'), /\bcode = '([A-Z_]+)'/g).map((code) => `error ${code}`),
   ];
 }
 
