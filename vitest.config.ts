@@ -33,7 +33,9 @@ const betterAuth = Object.fromEntries(
   ]),
 );
 
-const files = [...sortIntoSuites(projectFiles())];
+/** `.ci/run` names a tier. Without one, any file can be run. */
+const tier = process.env.TEST_TIER;
+const files = [...sortIntoSuites(projectFiles())].filter(([, { tiers }]) => !tier || tiers.some((one) => one === tier));
 
 function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration {
   return {

@@ -1,8 +1,9 @@
 /** What all random tests share. TEST_SEED chooses their cases, and TEST_TIMES multiplies their number. */
-const { TEST_SEED = '1', TEST_TIMES = '1' } = process.env;
+const { TEST_SEED = '1', TEST_TIMES = '0.25' } = process.env;
 
 /** The same in every run unless TEST_SEED is set, so that no test fails by chance. */
 export const seed = Number(TEST_SEED);
+/** Fixed seeds only repeat themselves, so everyday runs take a quarter of the cases. The release tier takes all. */
 export const times = Number(TEST_TIMES);
 
 // With NaN or 0 cases, a loop over them would pass without testing anything.

@@ -23,9 +23,7 @@ jobs:
           - quick
           - slow
           - redis
-          - programs --shard=1/3
-          - programs --shard=2/3
-          - programs --shard=3/3
+          - programs
     uses: ./.github/workflows/suite.yml
     with:
       node: 26.10.0

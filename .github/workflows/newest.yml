@@ -15,5 +15,5 @@ jobs:
     uses: ./.github/workflows/suite.yml
     with:
       node: "26"
-      suite: programs test/package/
+      suite: release test/package/
       newest: true

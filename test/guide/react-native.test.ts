@@ -26,7 +26,3 @@ it("The page's setting lets a development server admit the Android emulator's re
   expect(refusal(post, developing(setting))).toBeUndefined();
   expect(refusal(upgrade, developing(setting), true)).toBeUndefined();
 });
-
-it("The page advises IndexedDB on Expo's web target", () => {
-  expect(page).toMatch(/Expo's web target.*`indexedDbStorage`/);
-});

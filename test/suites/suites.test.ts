@@ -6,6 +6,7 @@ import configuration from '../../vitest.config.ts';
 import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
 import { watchProcess } from './process-state.ts';
 import { alwaysQuick, reachedFrom, sortIntoSuites } from './suites.ts';
+import { tiersOf } from './tiers.ts';
 import { longestFirst, timesIn } from './times.ts';
 
 describe('a test file', () => {
@@ -46,6 +47,15 @@ describe('a test file', () => {
   });
 });
 
+it.each([
+  ['test/a.test.ts', false, ['all']],
+  ['test/a.test.ts', true, ['all', 'release']],
+  ['test/package/create.test.ts', false, ['all']],
+  ['test/package/next.test.ts', false, ['release']],
+])('%s, random: %s, is in the tiers %j', (path, isRandom, tiers) => {
+  expect(tiersOf(path, isRandom)).toEqual(tiers);
+});
+
 describe('recorded times', () => {
   it('come from the files of a log that passed whole', () => {
     const log = [
@@ -84,7 +94,7 @@ describe('the suites of this repository', () => {
   const files = projectFiles().filter(isCode);
   const suites = sortIntoSuites(files);
 
-  it('put every test file into exactly one project of Vitest', () => {
+  it('put every test file of the tier into exactly one project of Vitest', () => {
     const included = (configuration.test?.projects ?? []).flatMap((project) =>
       typeof project === 'object' && 'test' in project ? (project.test?.include ?? []) : [],
     );
@@ -92,7 +102,8 @@ describe('the suites of this repository', () => {
     // Those of images have a project only under `.ci/run images`.
     const all = files
       .map(({ path }) => path)
-      .filter((path) => /^(?!create-tideline\/|examples\/|test\/images\/).*\.test\.ts$/.test(path));
+      .filter((path) => /^(?!create-tideline\/|examples\/|test\/images\/).*\.test\.ts$/.test(path))
+      .filter((path) => suites.get(path)?.tiers.some((tier) => tier === (process.env.TEST_TIER || tier)));
     expect(included.toSorted()).toEqual(all.toSorted());
   });
 
@@ -103,7 +114,7 @@ describe('the suites of this repository', () => {
   it('have a file for each filter of the core tier', () => {
     const script = readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8');
     const filters = /^core_tests=\(([^)]*)\)/m.exec(script)?.[1]?.match(/test\/\S+/g);
-    const paths = [...suites.keys()];
+    const paths = [...suites].flatMap(([path, { tiers }]) => (tiers.includes('all') ? path : []));
     expect(filters?.filter((filter) => !paths.some((path) => path.startsWith(filter)))).toEqual([]);
   });
 

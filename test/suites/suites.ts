@@ -1,5 +1,6 @@
 /** Sorts the test files into suites by what they need. vitest.config.ts makes projects of the suites. */
 import { importsOf, type SourceFile } from '../tidy/source-files.ts';
+import { type Tier, tiersOf } from './tiers.ts';
 import { secondsOf } from './times.ts';
 
 /** What a file needs. `npm test` runs `quick`. */
@@ -7,6 +8,7 @@ export type Suite = 'images' | 'programs' | 'redis' | 'slow' | 'quick';
 
 export interface Needs {
   readonly suite: Suite;
+  readonly tiers: readonly Tier[];
   /** Whether it needs a process of its own. To load the server there takes longer than most files take to run. */
   readonly isIsolated: boolean;
 }
@@ -47,6 +49,8 @@ const signsOfIsolation = [
   /^\s*(?:globalThis\.|addRxPlugin\(RxDBDevMode|import '[^']+\/auto')/m,
 ];
 
+const signOfChance = /\/seed\.ts'|'fast-check'/;
+
 /** @returns the needs of each test file, by its path */
 export function sortIntoSuites(files: readonly SourceFile[]): ReadonlyMap<string, Needs> {
   const ofTests = files.filter(({ path }) => /^test\/.*\.ts$/.test(path));
@@ -56,11 +60,14 @@ export function sortIntoSuites(files: readonly SourceFile[]): ReadonlyMap<string
   const isolated = ofTests.filter(
     ({ path, text }) => !path.startsWith(world) && signsOfIsolation.some((sign) => sign.test(text)),
   );
+  // The world takes the seed too, but most of its tests follow a script.
+  const random = ofTests.filter(({ path, text }) => path !== `${world}world.ts` && signOfChance.test(text));
 
   function needsOf(path: string): Needs {
     const reached = reachedFrom(path, imports);
     const isIsolated = isolated.some((file) => reached.has(file.path));
-    return { suite: suiteOf(path, reached), isIsolated };
+    const isRandom = random.some((file) => reached.has(file.path));
+    return { suite: suiteOf(path, reached), tiers: tiersOf(path, isRandom), isIsolated };
   }
   return new Map(ofTests.filter(({ path }) => path.endsWith('.test.ts')).map(({ path }) => [path, needsOf(path)]));
 }

@@ -64,7 +64,7 @@ function queuesOf(edits: string[], length: number): string[][] {
 }
 
 /** A seed takes a twelfth of the longer queues. TEST_TIMES=12 takes all. */
-const isTaken = (queue: string[], index: number) => queue.length === 2 || (index + seed) % 12 < times;
+const isTaken = (queue: string[], index: number) => queue.length === 2 || (index + seed) % 48 < 4 * times;
 const stories = kinds.flatMap((kind) => {
   const queues = [2, 3].flatMap((length) => queuesOf(kind.edits, length));
   return queues.filter(isTaken).map((queue) => ({ ...kind, queue, id: queue.join('; ') }));

@@ -1,0 +1,45 @@
+/** Divides the test files between `.ci/run all`, which has a budget, and `.ci/run release`, which has the rest. */
+import { secondsOf } from './times.ts';
+
+export type Tier = 'all' | 'release';
+
+/** The recorded times of `all` may add up to this. Three workers then take 20 minutes, and the checks take the rest. */
+export const budgetSeconds = 3_600;
+
+/** A file that took so long waits for the release tier. */
+const longSeconds = 20;
+
+/** `all` runs the files whose paths begin like this whatever they take, so that it has each kind of evidence. */
+export const alwaysInAll: readonly string[] = [
+  // The data of all releases, and the programs of the last one
+  'test/releases/',
+  'test/clients/adapters/released-chromium.test.ts',
+  'test/browser/tracker/upgrade.test.ts',
+  // Simulations, and the main property tests
+  'test/simulation/',
+  'test/world/',
+  'test/access/merged-worlds.test.ts',
+  'test/device/like-the-server.test.ts',
+  'test/replica/crdt/convergence.test.ts',
+  // Real processes that fail
+  'test/chaos/chaos.test.ts',
+  'test/server/limits/survival.test.ts',
+  'test/server/replicas.test.ts',
+  // The manual's examples, an installed template, and apps in a browser
+  'test/guide/guide.test.ts',
+  'test/package/create.test.ts',
+  'test/browser/console/data.test.ts',
+  'test/browser/inspections/story.test.ts',
+  // Commands, client libraries and buckets
+  'test/cli/backup.test.ts',
+  'test/cli/import.test.ts',
+  'test/clients/device/differential/apollo.test.ts',
+  'test/uploads/blobs/bucket.test.ts',
+];
+
+/** @param isRandom such a file runs in the release tier too, with all of its cases and a new seed */
+export function tiersOf(path: string, isRandom: boolean): readonly Tier[] {
+  const isInAll = secondsOf(path) < longSeconds || alwaysInAll.some((start) => path.startsWith(start));
+  if (!isInAll) return ['release'];
+  return isRandom ? ['all', 'release'] : ['all'];
+}
