@@ -1,36 +1,40 @@
 /**
- * What graphql-js 16 and 17 do differently. An app brings its own version, and this code is compiled against 16.
+ * What graphql-js 16 and 17 do differently. An app brings its own version, and this code is compiled against 17.
  * Source: "What changed in GraphQL.js v17", website/pages/upgrade-guides/v16-v17.mdx in graphql/graphql-js.
  */
-import type { ExecutionArgs, GraphQLArgument, GraphQLError, GraphQLInputField, ValueNode } from 'graphql';
+import type { ExecutionArgs, GraphQLArgument, GraphQLInputField, GraphQLInputType, ValueNode } from 'graphql';
 import * as graphql from 'graphql';
 
-type ConstantReader = (node: ValueNode, type: graphql.GraphQLInputType) => unknown;
-
-const library: typeof graphql & {
-  /** Only 17 has this function. Its result takes the place of the arguments. */
-  readonly validateSubscriptionArgs?: (args: ExecutionArgs) => ExecutionArgs | readonly GraphQLError[];
-  /** Only 17 has this function. Its `valueFromAST` overlooks the defaults of the new form. */
-  readonly coerceInputLiteral?: ConstantReader;
-} = graphql;
+const is16 = graphql.versionInfo.major === 16;
 
 /** Calls the resolver that opens the source of a subscription's events. */
 export function openSourceStream(args: ExecutionArgs) {
-  const validated = library.validateSubscriptionArgs?.(args) ?? args;
+  // Version 16 takes the arguments as they are, and validates them itself.
+  const validated = is16 ? (args as graphql.ValidatedSubscriptionArgs) : graphql.validateSubscriptionArgs(args);
   return 'schema' in validated ? graphql.createSourceEventStream(validated) : { errors: validated };
 }
 
-/** Reads a literal without variables. Returns undefined if the literal is invalid. */
-export const constantValue: ConstantReader = library.coerceInputLiteral ?? graphql.valueFromAST;
+/**
+ * Reads a literal without variables. Returns undefined if the literal is invalid. The `valueFromAST` of 17 overlooks
+ * defaults that are not coerced yet.
+ */
+export const constantValue: (node: ValueNode, type: GraphQLInputType) => unknown = is16
+  ? graphql.valueFromAST
+  : graphql.coerceInputLiteral;
 
-type InputMember = (GraphQLArgument | GraphQLInputField) & {
-  /** In 17, the default before its coercion. The arguments of introspection have only this form. */
-  readonly default?: { readonly value?: unknown; readonly literal?: ValueNode };
-};
+/** Reads the value of a variable. Returns undefined if the value is invalid, where 16 would throw. */
+export function inputValue(value: unknown, type: GraphQLInputType): unknown {
+  try {
+    return graphql.coerceInputValue(value, type);
+  } catch {
+    return undefined;
+  }
+}
 
-export function defaultOf({ type, defaultValue, default: given }: InputMember): unknown {
+/** Only 17 has `default`, which is not coerced yet. The arguments of introspection have no other form there. */
+export function defaultOf({ type, defaultValue, default: given }: GraphQLArgument | GraphQLInputField): unknown {
   if (given === undefined) return defaultValue;
-  return given.literal ? constantValue(given.literal, type) : graphql.coerceInputValue(given.value, type);
+  return given.literal ? constantValue(given.literal, type) : inputValue(given.value, type);
 }
 
 /** In 17, fields and arguments are instances of classes that only a type constructs. */
@@ -41,7 +45,6 @@ const place = String.raw`((?:\.\w+|\[\d+\])+)`;
 
 /** @returns the place of an invalid value that a message names, such as `[0].increment.by`; empty for the variable */
 export function placeInVariable(message: string, name: string): string {
-  const pattern =
-    graphql.versionInfo.major < 17 ? ` at "${name}${place}"; ` : `^Variable \\S+ has invalid value at ${place}: `;
+  const pattern = is16 ? ` at "${name}${place}"; ` : `^Variable \\S+ has invalid value at ${place}: `;
   return new RegExp(pattern).exec(message)?.[1] ?? '';
 }

@@ -181,6 +181,6 @@ function coerced(name: string, type: string, json: unknown, info: GraphQLResolve
   const read = getVariableValues(info.schema, [declared], { [name]: json }, { maxErrors: 1 });
   const [error] = read.errors ?? [];
   if (error !== undefined) throw new BadUserInputError(name, error.message.replace(`Variable "$${name}" `, ''));
-  // Version 17 of graphql-js nests the values.
-  return (Reflect.get(read, 'variableValues') ?? read).coerced[name];
+  // Version 16 of graphql-js does not nest the values.
+  return Object(read.variableValues ?? read).coerced[name];
 }

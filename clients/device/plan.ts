@@ -81,8 +81,8 @@ export function planOf(
   const fragments = document.definitions.flatMap((one) =>
     one.kind === Kind.FRAGMENT_DEFINITION ? [[one.name.value, one] as const] : [],
   );
-  // graphql-js 17 has another name and form for the values, which its own functions take.
-  const variableValues = values.coerced ?? Reflect.get(values, 'variableValues');
+  // graphql-js 16 has another name and form for the values, which its own functions take.
+  const variableValues = values.variableValues ?? Reflect.get(values, 'coerced');
   const scope = { fragments: Object.fromEntries(fragments), variableValues };
   return new Plan(schema, root, operation.selectionSet, scope, foreign);
 }

@@ -99,12 +99,13 @@ export class PothosTypes {
     if (isSpecifiedScalarType(type)) return;
     // A scalar without functions passes values as they are, which a device can do too.
     const isPlain = !this.#scope.maps.has(type);
-    const { name, serialize, parseValue, parseLiteral, specifiedByURL } = type;
+    const { name, serialize, parseValue, parseLiteral, coerceInputValue, coerceInputLiteral, specifiedByURL } = type;
     const options = {
       ...described(type),
       serialize,
       parseValue,
       parseLiteral,
+      ...(coerceInputLiteral && { coerceInputValue, coerceInputLiteral }),
       specifiedByURL,
       extensions: { isPlain },
     };

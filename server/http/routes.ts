@@ -140,7 +140,7 @@ export function routesOf(handlers: Handlers): readonly Route[] {
     handlers.siteProbeRoute,
     { ...atGraphql, methods: ['GET', 'HEAD'], when: asksForPage, identity: 'none', answer: graphiql },
     { ...atGraphql, methods: ['PUT'], identity: 'none', answer: refuseReservation },
-    { ...atGraphql, methods: ['TRACE'], identity: 'none', answer: refuseTrace },
+    { ...atGraphql, when: hasOtherMethod, identity: 'none', answer: refuseMethod },
     {
       ...atGraphql,
       listedAs: '/graphql',
@@ -293,8 +293,10 @@ export function hasPath({ paths }: Route, path: string): boolean {
 export const matches = (route: Route, path: string, request: IncomingMessage): boolean =>
   hasPath(route, path) && (route.methods?.includes(request.method ?? '') ?? true) && (route.when?.(request) ?? true);
 
-/** Yoga refuses the other methods, but the Fetch API cannot express this one. */
-function refuseTrace(_: IncomingMessage, response: ServerResponse): void {
+/** Yoga would read the body of a QUERY request without our limits, and the Fetch API cannot express TRACE. */
+const hasOtherMethod = ({ method = '' }: IncomingMessage): boolean => !['GET', 'POST', 'OPTIONS'].includes(method);
+
+function refuseMethod(_: IncomingMessage, response: ServerResponse): void {
   response.setHeader('Allow', 'GET, POST');
   answerError(response, 'METHOD_NOT_ALLOWED', 'GraphQL only supports GET and POST requests.');
 }

@@ -85,6 +85,8 @@ export function yogaFor<Context extends ServerContext>(
     maskedErrors: { maskError },
     extraParamNames: ['documentId'],
     logging: false,
+    // The fast path sends none, and both paths answer alike.
+    requestId: false,
     graphiql: false,
     landingPage: false,
     cors: false,
@@ -95,6 +97,8 @@ export function yogaFor<Context extends ServerContext>(
     healthCheckEndpoint: ' ',
   });
 }
+
+const onlyPropagate = 'onError can only be PROPAGATE at this server: leave it out';
 
 /** Replaces yoga's parsers, which read bodies of any kind and size. */
 function bodies(options: GraphQLHandlerOptions): Plugin<object, ServerContext> {
@@ -124,6 +128,10 @@ function bodies(options: GraphQLHandlerOptions): Plugin<object, ServerContext> {
           'a GraphQL request must be sent as application/json, or with files as multipart/form-data, uncompressed';
         throw requestError(problem, 'UNSUPPORTED_MEDIA_TYPE');
       });
+    },
+    // Yoga would change some of the results by it, but not those that the server sends itself.
+    onParams({ params: { onError } }) {
+      if (onError != null && onError !== 'PROPAGATE') throw requestError(onlyPropagate, 'BAD_REQUEST');
     },
     onResultProcess({ result, serverContext: { res } }) {
       if ('errors' in result && result.errors) errorCodes.set(res, result.errors[0]?.extensions.code);

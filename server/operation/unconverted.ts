@@ -4,7 +4,6 @@
  */
 import {
   type ASTNode,
-  coerceInputValue,
   type DocumentNode,
   type GraphQLError,
   type GraphQLInputFieldMap,
@@ -26,6 +25,7 @@ import { memoized } from '../../common/memoized.ts';
 import { isRecord } from '../../definitions/check-conditions.ts';
 import { unconverted } from '../../resolvers/typed/inputs.ts';
 import { isCustomField } from '../../schema/extension.ts';
+import { inputValue } from '../../schema/graphql-versions.ts';
 
 /** Undefined unless the type is the input of a collection with `migrate`, or a list of it. */
 function fieldsOf(type: GraphQLType | null | undefined): GraphQLInputFieldMap | undefined {
@@ -115,11 +115,4 @@ function moving(fields: GraphQLInputFieldMap, input: unknown): unknown {
   ]);
 }
 
-/** graphql-js 16 throws where 17 returns undefined. */
-function fits(value: unknown, type: GraphQLInputType): boolean {
-  try {
-    return coerceInputValue(value, type) !== undefined;
-  } catch {
-    return false;
-  }
-}
+const fits = (value: unknown, type: GraphQLInputType): boolean => inputValue(value, type) !== undefined;

@@ -17,6 +17,7 @@ export interface Guarding {
   /** Gets each guarded plugin, also those that others add. */
   readonly all: Set<Plugin>;
   marksOf(context: object): ResultMarks;
+  readonly withLog: (context: object) => object;
 }
 
 type Payload = Readonly<Record<string, unknown>>;
@@ -26,11 +27,12 @@ const identified = 'the server has read the request before its plugins: change i
 
 /** @param name its position, such as `plugins[2]` */
 export function guarded(plugin: object, name: string, guarding: Guarding): Plugin {
-  const { schema, logger, all } = guarding;
+  const { schema, logger, all, withLog } = guarding;
   const refuse = (what: string, remedy: string): never => {
     throw new Error(`${name} calls ${what}, but ${remedy}`);
   };
-  const callbacks = ({ addPlugin }: Payload): Payload => ({
+  const callbacks = ({ addPlugin, serverContext }: Payload): Payload => ({
+    serverContext: serverContext && withLog(serverContext),
     setSchema: (other: unknown) => other === schema || refuse('setSchema', inPlace),
     replaceSchema: (other: unknown) => other === schema || refuse('replaceSchema', inPlace),
     setRequest: () => refuse('setRequest', identified),

@@ -1,6 +1,7 @@
 /** Takes queries, mutations, subscriptions and watched queries through the plugins, whatever their transport. */
+import { mapAsyncIterator } from '@whatwg-node/promise-helpers';
 import type { ExecutionResult } from 'graphql';
-import { isAsyncIterable, mapAsyncIterator } from 'graphql-yoga';
+import { isAsyncIterable } from 'graphql-yoga';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { patchBetween, patched } from '../../common/json-patch.ts';

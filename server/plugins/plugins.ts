@@ -3,11 +3,11 @@
  * through its hooks, and its engine is our execution. docs/guide/plugins.md
  */
 import { createRequire } from 'node:module';
-import { format } from 'node:util';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { composeInstrumentation, createYoga, type GraphQLParams, getInstrumented, type Plugin } from 'graphql-yoga';
 import type { Logger } from '../../common/logger.ts';
 import { type Guarding, guarded } from './guarded-plugin.ts';
+import { contextsWith, pluginLog } from './log.ts';
 import type { Outcome, Passage, PluginContext } from './passage.ts';
 import { pluginError } from './results.ts';
 import { wrappingResolvers } from './wrapped-resolvers.ts';
@@ -24,12 +24,9 @@ export class Plugins {
   constructor(given: readonly unknown[], schema: GraphQLSchema, logger: Logger) {
     const all = new Set<Plugin>();
     const marksOf: Guarding['marksOf'] = (context) => this.#passageOf(context).marks;
-    const guarding = { schema, logger, all, marksOf };
+    const log = pluginLog(logger);
+    const guarding = { schema, logger, all, marksOf, withLog: contextsWith(log) };
     const own = given.flatMap((one, at) => (one ? [guarded(one, `plugins[${at}]`, guarding)] : []));
-    const log =
-      (level: keyof Logger) =>
-      (...parts: unknown[]) =>
-        logger[level]?.({}, format(...parts));
     let ordered: readonly object[] = [];
     const last: Plugin = {
       onPluginInit({ plugins }: { readonly plugins: readonly object[] }) {
@@ -42,7 +39,7 @@ export class Plugins {
       createYoga<object>({
         schema,
         plugins: [this.#engine(), ...own, last],
-        logging: { debug() {}, info: log('info'), warn: log('warn'), error: log('error') },
+        logging: log,
         extraParamNames: ['documentId'],
         // It would keep the verdict of a rule that depends on the caller.
         parserAndValidationCache: false,
@@ -66,7 +63,8 @@ export class Plugins {
     const { request } = context;
     this.#passages.set(context, passage);
     const run = () => this.#yoga.getResultForParams({ params, request }, context);
-    const measured = { context: Object.assign(context, { params, waitUntil: this.waitUntil }), request };
+    const members = { params, waitUntil: this.waitUntil, log: this.#yoga.log };
+    const measured = { context: Object.assign(context, members), request };
     return await getInstrumented(measured).asyncFn(this.#instrumentation?.operation, run)();
   }
 

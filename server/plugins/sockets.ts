@@ -40,6 +40,7 @@ export function interceptors(services: PluginServices): (head: Head) => Intercep
     extraParamNames: ['documentId'],
     graphqlEndpoint: '/*',
     logging: false,
+    requestId: false,
     graphiql: false,
     cors: false,
     maxRequestBodySize: false,

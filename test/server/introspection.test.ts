@@ -37,7 +37,7 @@ it('errors suggest no names of fields or variables', async () => {
   expect(field?.message).toBe('Cannot query field "docment" on type "Query".');
   const people = 'query ($where: PersonFilter) { people(where: $where) { totalCount } }';
   const [variable] = (await server.ask(people, { where: { nme: { eq: 'Ada' } } })).errors;
-  expect(variable?.message).toContain('"nme" is not defined by type "PersonFilter"');
+  expect(variable?.message).toContain('Expected value of type "PersonFilter" not to include unknown field "nme"');
   expect(variable?.message).not.toContain('Did you mean');
 });
 

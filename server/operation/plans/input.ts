@@ -5,7 +5,6 @@
  */
 import {
   type ArgumentNode,
-  coerceInputValue,
   type GraphQLArgument,
   type GraphQLInputField,
   type GraphQLInputObjectType,
@@ -23,7 +22,7 @@ import {
   type VariableDefinitionNode,
   valueFromAST,
 } from 'graphql';
-import { constantValue, defaultOf } from '../../../schema/graphql-versions.ts';
+import { constantValue, defaultOf, inputValue } from '../../../schema/graphql-versions.ts';
 
 /** The provided variables by name. None has a name of Object.prototype (isPlannable). */
 export type Variables = Readonly<Record<string, unknown>>;
@@ -55,7 +54,7 @@ export function planVariables(
   return (given) => {
     const variables: Record<string, unknown> = {};
     for (const { name, type, defaultValue } of planned) {
-      if (Object.hasOwn(given, name)) variables[name] = valid(coerceInputValue(given[name], type, refuse));
+      if (Object.hasOwn(given, name)) variables[name] = valid(inputValue(given[name], type));
       else if (defaultValue !== undefined) variables[name] = defaultValue;
       else if (isNonNullType(type)) refuse();
     }
@@ -63,7 +62,7 @@ export function planVariables(
   };
 }
 
-/** graphql-js returns undefined for an invalid value. Only `coerceInputValue` of 16 calls `refuse` itself. */
+/** graphql-js returns undefined for an invalid value. */
 const valid = (value: unknown): unknown => (value === undefined ? refuse() : value);
 
 const noArguments: Arguments = Object.freeze({});

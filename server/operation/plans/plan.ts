@@ -6,7 +6,7 @@
  * and graphql-js executes the operation from the start, so all errors are graphql-js's own. Resolvers are called in the
  * same order and with the same arguments as by graphql-js. Mutations with promises are left to graphql-js, which awaits
  * one field before it begins the next.
- * Source: GraphQL specification, October 2021, section 6 (Execution), as implemented in graphql-js 16.
+ * Source: GraphQL specification, October 2021, section 6 (Execution), as implemented in graphql-js.
  */
 import {
   BREAK,
@@ -77,6 +77,15 @@ interface PlannedField {
 }
 
 type Selection = readonly PlannedField[];
+
+const noSources = Object.freeze({});
+const getAbortSignal = () => undefined;
+
+/** The default `resolveType` hands these the promises of `isTypeOf`, so that none is rejected unhandled. */
+const getAsyncHelpers: GraphQLResolveInfo['getAsyncHelpers'] = () => ({
+  promiseAll: (values) => Promise.all(values),
+  track: (values) => void Promise.allSettled(values),
+});
 
 /** The fields that a query has for introspection, without listing them. */
 const schemaFields = new Map([SchemaMetaFieldDef, TypeMetaFieldDef].map((field) => [field.name, field]));
@@ -190,9 +199,9 @@ export class Plan {
     const fragments = this.#fragments;
     const operation = this.#operation;
     const typename = parentType.name;
-    // What graphql-js 17 changes in the info matters only to directives and custom resolvers, which have no plans.
+    // The info is that of graphql-js 17. Only directives and custom resolvers read its variables, and have no plans.
     // Each member by itself, as a copy of an object takes several times as long.
-    const infoOf = (path: Path, rootValue: unknown, variableValues: Data): GraphQLResolveInfo => ({
+    const infoOf = (path: Path, rootValue: unknown, coerced: Data): GraphQLResolveInfo => ({
       fieldName,
       fieldNodes,
       returnType,
@@ -202,7 +211,9 @@ export class Plan {
       fragments,
       rootValue,
       operation,
-      variableValues,
+      variableValues: { coerced, sources: noSources },
+      getAbortSignal,
+      getAsyncHelpers,
     });
     // Most fields are scalars whose resolvers take no info: these share one, which nobody reads.
     const isInfoRead = resolve.length > 3 || !isLeafType(getNamedType(returnType));

@@ -62,8 +62,6 @@ beforeAll(async () => {
   Sentry.init({
     dsn: 'http://key@127.0.0.1/1',
     defaultIntegrations: false,
-    skipOpenTelemetrySetup: true,
-    registerEsmLoaderHooks: false,
     sendClientReports: false,
     transport: (options) =>
       Sentry.createTransport(options, async ({ body }) => {

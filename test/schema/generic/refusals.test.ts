@@ -212,17 +212,14 @@ describe('invalid input is refused with the name of the argument', () => {
     expect(await api.refused(update, { o: [operation] })).toMatchObject({ code, argument });
   });
 
-  it('an infinite number in an operation, which GraphQL accepts as a literal', async () => {
+  it('an infinite number in an operation', async () => {
     const mutation = (field: string) => `mutation { ${field} }`;
     const increment = '[{ remove: { path: "x" } }, { increment: { path: "n", by: 1e999 } }]';
     for (const field of [
       `update(collection: "a", id: "a", operations: ${increment}) { document { _id } }`,
       `updateMany(collection: "a", where: {}, all: true, operations: ${increment}) { documents { _id } }`,
     ]) {
-      expect(await api.refused(mutation(field))).toMatchObject({
-        code: 'BAD_USER_INPUT',
-        argument: 'operations.1.increment.by',
-      });
+      expect(await api.refused(mutation(field))).toMatchObject({ code: 'GRAPHQL_VALIDATION_FAILED' });
     }
   });
 

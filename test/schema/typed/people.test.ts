@@ -122,11 +122,10 @@ describe('updatePerson', () => {
     expect(await api.refused(updateMutation, { id: 'r', ...variables })).toMatchObject({ code, argument });
   });
 
-  it('refuses an infinite increment, which GraphQL accepts as a literal', async () => {
+  it('refuses an infinite increment', async () => {
     await upsert({ _id: 'endless' });
     const mutation = 'mutation { updatePerson(id: "endless", increment: { ownedCars: 1e999 }) { person { _id } } }';
-    const refusal = { code: 'BAD_USER_INPUT', argument: 'increment.ownedCars' };
-    expect(await api.refused(mutation)).toMatchObject(refusal);
+    expect(await api.refused(mutation)).toMatchObject({ code: 'GRAPHQL_VALIDATION_FAILED' });
   });
 });
 

@@ -124,11 +124,19 @@ describe('GraphQL over HTTP', () => {
     }
   });
 
-  it('refuses PUT, PATCH and DELETE', async () => {
-    for (const method of ['PUT', 'PATCH', 'DELETE']) {
-      const response = await fetch(`${server.url}/graphql`, { method, headers: json, body: '{}' });
-      expect([method, response.status]).toEqual([method, 405]);
-    }
+  it.each(['PUT', 'PATCH', 'DELETE', 'QUERY'])('refuses %s', async (method) => {
+    const response = await fetch(`${server.url}/graphql`, { method, headers: json, body: '{"query":"{__typename}"}' });
+    expect([response.status, response.headers.get('allow')]).toEqual([405, 'GET, POST']);
+  });
+
+  it.each([
+    ['PROPAGATE', { status: 200, data: { __typename: 'Query' } }],
+    ['HALT', { status: 400, errors: [{ extensions: { code: 'BAD_REQUEST' } }] }],
+    ['NULL', { status: 400, errors: [{ extensions: { code: 'BAD_REQUEST' } }] }],
+  ])('takes onError only if it asks for what the server does: %s', async (onError, answer) => {
+    const body = JSON.stringify({ query: '{ __typename }', onError });
+    const response = await fetch(`${server.url}/graphql`, { method: 'POST', headers: json, body });
+    expect(await answerOf(response)).toMatchObject(answer);
   });
 
   it.each([

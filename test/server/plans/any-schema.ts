@@ -160,7 +160,7 @@ const variables =
 const literals: Readonly<Record<string, readonly [string, ...string[]]>> = {
   Int: ['1', '-2', 'null', '$int', '$has', '$must', '$mustHave'],
   'Int!': ['3', '$must', '$mustHave', '$item', '$has'],
-  Float: ['1', '1.5', '1e999', '-0.0', 'null'],
+  Float: ['1', '1.5', '1e99', '-0.0', 'null'],
   ID: ['1', '"a"', '"__proto__"', 'null'],
   Boolean: ['true', 'false', 'null'],
   String: ['"a"', '"""b\n  c"""', '"\\u2028\\""', '$str', 'null'],

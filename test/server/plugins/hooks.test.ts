@@ -304,6 +304,33 @@ describe('A plugin', () => {
     await soon(() => readers).toMatchObject(['Dig!', 'Dig?'].map((title) => [titled(title), titled(title)]));
   });
 
+  it("writes to the server's log, to which Yoga adds nothing", async () => {
+    const lines: unknown[] = [];
+    const note = (fields: object, message: string) => void lines.push([message, fields]);
+    const logging: SitePlugin = {
+      onYogaInit: ({ yoga }) => yoga.log.info('start'),
+      onRequest: ({ serverContext }) => serverContext.log.info('request'),
+      onParams: ({ context }) => context.log.child({ by: 'me' }).warn({ step: 2 }, 'params'),
+      onExecute: ({ args }) => args.contextValue.log.warn('execute'),
+    };
+    await using own = await openSite([logging], { logger: { info: note, warn: note, error: note } });
+    await using user = await own.user('ann');
+    expect(lines).toContainEqual(['start', {}]);
+    const ofOperation = [
+      ['request', {}],
+      ['params', { by: 'me', step: 2 }],
+      ['execute', {}],
+    ];
+
+    lines.length = 0;
+    await user.ask({ query });
+    const { messages } = user.overSocket({ query });
+    await expect.poll(() => messages.at(-1)).toBe('complete');
+    await user.ask({ query, variables: 1 });
+
+    expect(lines).toEqual([...ofOperation, ...ofOperation, ['request', {}]]);
+  });
+
   it('adds plugins, measures each step, and is disposed of', async () => {
     const steps = new Set<string>();
     const phases = [

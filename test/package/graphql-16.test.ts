@@ -1,4 +1,4 @@
-/** The package in an app that has the newest major versions of graphql and Vitest. */
+/** The package in an app with graphql 16, which Apollo Client 3 and graphql-request need. Other tests run 17. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildClientSchema, buildSchema, findBreakingChanges, getIntrospectionQuery } from 'graphql';
@@ -12,14 +12,15 @@ import { type App, emptyFolder, installed, installMilliseconds, isPinned, npmIns
 
 const definitions = `
 import { GraphQLError, versionInfo } from 'graphql';
-import { collection, defineCollections, int, string } from 'tideline';
+import { collection, counter, defineCollections, int, string } from 'tideline';
 
 export default defineCollections(
-  { notes: collection('Note', { text: string(), stars: int() }) },
+  { notes: collection('Note', { text: string(), stars: int(), likes: counter() }) },
   {
+    plugins: [{ onContextBuilding: ({ extendContext }) => extendContext({ major: versionInfo.major }) }],
     extend(builder) {
       builder.queryField('versions', (t) =>
-        t.intList({ resolve: () => [versionInfo.major] }));
+        t.intList({ resolve: (_, __, context) => [versionInfo.major, context.major] }));
       builder.mutationField('buy', (t) =>
         t.int({ resolve() { throw new GraphQLError('none left', { extensions: { code: 'SOLD_OUT' } }); } }));
     },
@@ -36,6 +37,27 @@ import { volumeStore } from './volume-store.ts';
 describeTable('a table of the app', async () => ({ tables: memoryTables }));
 describeBlobStore('a store of the app', async () => ({ store: volumeStore(mkdtempSync('volume-')) }));`;
 
+const device = `
+import apollo from '@apollo/client';
+import { request } from 'graphql-request';
+import { createApolloClient } from 'tideline/apollo';
+import { createClient } from 'tideline/client';
+
+const { gql } = apollo;
+const url = process.argv[2];
+const client = createClient({ url, autoSync: true, waitFor: 'server' });
+const app = createApolloClient(client);
+const mutation = gql('mutation ($note: NoteInput!) { upsertNote(note: $note) { note { _id } } }');
+const query = gql(\`query ($stars: Int = 77, $all: Boolean!) {
+  notes(where: { stars: { eq: $stars } }) { nodes { text @include(if: $all) stars @skip(if: $all) } }
+}\`);
+const show = ({ notes }) => console.log(notes.nodes.map(({ text, stars }) => [text, stars ?? 'none']).join());
+
+await app.mutate({ mutation, variables: { note: { text: 'bread', stars: 77 } } });
+show(await request(url, query, { all: true }));
+show((await app.query({ query, variables: { all: true } })).data);
+await client.close();`;
+
 const tideline = 'node_modules/.bin/tideline';
 let app: App;
 let server: Child;
@@ -43,7 +65,8 @@ let url: string;
 
 beforeAll(async () => {
   app = await emptyFolder();
-  const dependencies = isPinned ? { graphql: '17.2.0', vitest: '5.1.2' } : { graphql: '17', vitest: '5' };
+  const libraries = { '@apollo/client': '3.14.0', 'graphql-request': '7.4.0', react: '19', vitest: '5' };
+  const dependencies = { graphql: isPinned ? '16.15.0' : '16', ...libraries };
   await writeFile(join(app.path, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
   await writeFile(join(app.path, 'collections.ts'), definitions);
   await npmInstall(app.path, (await installed()).tarball);
@@ -69,7 +92,7 @@ const upsert = 'mutation ($note: NoteInput!) { upsertNote(note: $note, clientMut
 const refusalOf = (argument: string) => ({ errors: [{ extensions: { code: 'BAD_USER_INPUT', argument } }] });
 
 it("Custom resolvers run with the app's graphql, and their errors keep their codes", async () => {
-  expect(await ask('{ versions }')).toMatchObject({ data: { versions: [17] } });
+  expect(await ask('{ versions }')).toMatchObject({ data: { versions: [16, 16] } });
   expect(await ask('mutation { buy }')).toMatchObject({ errors: [{ extensions: { code: 'SOLD_OUT' } }] });
 });
 
@@ -98,7 +121,20 @@ it('An invalid filter is refused with its place, also once the operation has a p
   expect(await count('many')).toMatchObject(refusalOf('where.stars.in.0'));
 });
 
-it('The commands import, export and check, and print the schema that a client of graphql 16 sees', async () => {
+it('An infinite number is refused, although graphql 16 accepts its literal', async () => {
+  await ask(upsert, { note: { _id: 'endless' } });
+  const mutation = 'mutation { updateNote(id: "endless", increment: { likes: 1e999 }) { note { _id } } }';
+
+  expect(await ask(mutation)).toMatchObject(refusalOf('increment.likes'));
+});
+
+it('Apollo Client 3 writes and reads through the device client, and graphql-request sees the write', async () => {
+  await writeFile(join(app.path, 'device.js'), device);
+
+  expect(await node('device.js', url)).toBe('bread,none\nbread,none\n');
+});
+
+it('The commands import, export and check, and print the schema that a client of graphql 17 sees', async () => {
   const note = { _id: 'tea', text: 'green', stars: 1 };
   await writeFile(join(app.path, 'notes.ndjson'), JSON.stringify(note));
 
