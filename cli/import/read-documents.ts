@@ -71,7 +71,7 @@ async function opened(source: Content, given: Reading): Promise<DocumentFile | T
   return csvTable(() => decode(source.read(), encoding), reading);
 }
 
-const startOf = (head: Uint8Array, { encoding = encodingOf(head) }: Reading): string =>
+const startOf = (head: Uint8Array, { encoding = shownEncoding(head) }: Reading): string =>
   new TextDecoder(encoding).decode(head).trimStart();
 
 /** A pipe may be slow, so the import waits for no more bytes than it needs. */
