@@ -29,10 +29,8 @@ import { uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { failureOf } from '../definitions/value-checks.ts';
 import { definedFields, fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
 import { refusalOf } from '../definitions/written-values.ts';
-import { isEdit } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { storingOf } from '../replica/crdt/implied-storing.ts';
-import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { isLive, livenessOf, nodeAt, shownType } from '../replica/crdt/node.ts';
 import { isRemnant } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
@@ -63,8 +61,6 @@ const counterPaths = (definition: CollectionDefinition) => (path: Path) =>
 /** Whether a removal has left only the default data of a concurrent migration. */
 const isVoid = ({ state }: StoredDocument): boolean => isRemnant(state) && livenessOf(state.root) === 1;
 
-const lacksFormat = 'an older offline edit would replace its migrated values: upgrade all replicas, and migrate again';
-
 /** The fields whose checks depend on other documents. */
 const constrainedPaths = memoized((definition: CollectionDefinition): readonly Path[] => [
   ...uniqueKeysOf(definition).flatMap(({ fields }) => fields.map(({ path }) => path)),
@@ -88,10 +84,9 @@ export class MigratedWrites {
 
   /** D36. The work of `tideline migrate`. */
   migrateByCommand(definition: CollectionDefinition, id: string, versions: Versions): Outcome {
-    const hasBackfills = this.#writer.tryBackfills();
     const found = this.#writer.get(definition.name, id);
-    // A spoke decides nothing in a shared collection, and its hub may skip backfills.
-    return found && this.migrate(definition, id, hasBackfills && this.#writer.decides(found, []), versions);
+    // A spoke decides nothing in a shared collection.
+    return found && this.migrate(definition, id, this.#writer.decides(found, []), versions);
   }
 
   /** D36. Brings a document up to date, under a condition. Undefined if the document stays as it is. */
@@ -104,8 +99,7 @@ export class MigratedWrites {
       const outdated = new Map(outdatedFields(definition, stored));
       for (const { key, value, isCertain } of versions ? staleResults(definition, stored, versions) : [])
         if (isCertain) outdated.set(key, value);
-      const plan = checkedBackfill(definition, stored, { outdated, keepsConflicts });
-      return this.#weakensEdit(stored, plan.operations) ? { operations: [], problem: lacksFormat } : plan;
+      return checkedBackfill(definition, stored, { outdated, keepsConflicts });
     };
     const first = planOf(found);
     if (first.problem !== undefined) return { problem: first.problem };
@@ -132,7 +126,6 @@ export class MigratedWrites {
     const { sets, operations, conflicts } = storingOf(document.state);
     if (conflicts[0]) return { problem: `${formatKeypath(conflicts[0])} has a conflict: set its value first` };
     if (sets.length + operations.length === 0) return undefined;
-    writer.requireBackfills();
     for (const path of sets)
       writer.redo(collection, id, { kind: 'makeMap', path, isDefault: true, backfill: { kind: 'fill', path } });
     return { after: this.#asOfNow(definition, document, operations) };
@@ -151,11 +144,10 @@ export class MigratedWrites {
     );
     const { operations } = checkedBackfill(definition, stored, { replaced: skipped });
     const mayFail = operations.some(({ path }) => isConstrained(path));
-    const mustWait = mayFail || (this.#weakensEdit(stored, operations) && !buildsOnBackfill(write, stored));
     // M31. Default data that came with an unseen edit would outlive the removal of its field.
     const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(stored, key)) : [];
     const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
-    this.#asOfNow(definition, document, [...(mustWait ? [] : operations), ...removals]);
+    this.#asOfNow(definition, document, [...(mayFail ? [] : operations), ...removals]);
   }
 
   /** D42. An earlier write replaces only the parts of an old field that it had seen, so the others must move. */
@@ -163,13 +155,7 @@ export class MigratedWrites {
     const node = nodeAt(state.root, [key]);
     const hasParts = node !== undefined && shownType(node) !== 'REGISTER';
     const mayMove = isMovable(definition, key) || movableMembersOf(definition).some((path) => path[0] === key);
-    return this.#writer.isEarlier && hasParts && mayMove && this.#writer.tryBackfills();
-  }
-
-  /** M43. Whether a backfill would put plain default data in the place of somebody's edit. */
-  #weakensEdit({ state }: StoredDocument, operations: readonly UpdateOperation[]): boolean {
-    const hasEdit = ({ path }: UpdateOperation) => liveEntries(state.root, path).some(({ stamp }) => isEdit(stamp));
-    return operations.some(hasEdit) && !this.#writer.tryBackfills();
+    return this.#writer.isEarlier && hasParts && mayMove;
   }
 
   /**
@@ -242,12 +228,6 @@ export class MigratedWrites {
     this.#changed();
     return after;
   }
-}
-
-/** M43. A later backfill could convert or replace what a write gives a field that the function reads or returns. */
-function buildsOnBackfill({ definition, given }: MigratedWrite, document: StoredDocument): boolean {
-  const { read, fields } = migrated(definition, document);
-  return given.some(({ path: [key = ''] }) => read.has(key) || fields.has(key));
 }
 
 /** D40. A member that the write itself adds stays. */

@@ -11,7 +11,7 @@ import type { Rights } from './rights.ts';
 import { sightRules } from './sight.ts';
 import { shortHash, textOf } from './text.ts';
 
-/** The hashes of the rights, of what is unlogged, and of the query. Released replicas take at most 32 characters. */
+/** The hashes of the rights, of what is unlogged, and of the query. A tag has at most 32 characters. */
 const tagParts = /^.{8}(?<unlogged>.{16})?(?<query>.{8})?$/;
 
 const partsOf = (token: string) => tagParts.exec(tagOf(token) ?? '')?.groups;
@@ -21,10 +21,6 @@ const tagFor = memoized(({ key }: Rights) => createHash('sha256').update(key).di
 /** @param unlogged Q43. A token of `changes` has it behind the hash. */
 export const taggedFor = (rights: Rights, token: string, unlogged = ''): string =>
   withTag(token, tagFor(rights) + unlogged);
-
-/** A site of format 1 may have replicas of the first release, which refuse a token with a tag. */
-export const tokenFor = (rights: Rights, token: string, siteFormat: number): string =>
-  siteFormat === 1 ? token : taggedFor(rights, token);
 
 export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token)?.startsWith(tagFor(rights)) ?? false;
 
@@ -54,9 +50,8 @@ export class QueryTag {
     this.#hash = shortHash(textOf([collection, filter])).slice(0, 8);
   }
 
-  /** A token without a tag stays so: see `tokenFor`. */
   addTo(token: string): string {
-    return token.includes('.') ? token + this.#hash : token;
+    return token + this.#hash;
   }
 
   /** The token as it was before `addTo`; undefined if it is of another query. One that names no query fits all. */

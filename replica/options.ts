@@ -118,11 +118,6 @@ export interface ReplicaOptions {
   readonly release?: string;
   /** D52. Set by a server that checks its site before it reads defaults. Heartbeats tell the other replicas. */
   readonly checksDefaults?: true;
-  /**
-   * C6. The format that the site should get as soon as all its replicas read it: 3 if conditions or events will be
-   * needed. Without it, the first conditional write asks for that format, and may wait a few seconds.
-   */
-  readonly wantedFormat?: number;
   readonly timing?: Partial<ReplicaTiming>;
 }
 

@@ -215,10 +215,6 @@ export interface WholeWriter extends DocumentReader {
   restore(collection: string, id: string, intents: readonly Intent[]): StoredDocument | undefined;
   /** @see Delta.asAdmin */
   noteAdmin(): void;
-  /** M42. The commit asks for the site format of backfills. Otherwise a site without it gets default data. */
-  requireBackfills(): void;
-  /** M42. Whether the site has that format. If not, and if the site can get it, the transaction runs again. */
-  tryBackfills(): boolean;
   /** Whether this run has removed the document, whatever is left of it. */
   isRemoved(collection: string, id: string): boolean;
   /** Takes effect after commit, on this replica only. False if the document does not exist. */

@@ -44,7 +44,6 @@ export async function openAttachments(parts: AttachmentParts, closers: Closers) 
     channel,
     blobs,
     peers: () => replica.status.peers.map(({ id }) => id),
-    siteFormat: () => replica.status.format,
     lastWriteAt: () => replica.status.lastWriteAtMilliseconds,
     timers,
     random,

@@ -8,8 +8,6 @@ import type { Definitions } from '../definitions/definitions.ts';
 import { impliedByCollection } from '../definitions/implied-defaults.ts';
 import { ownersOf } from '../definitions/owners.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
-import { haveUniqueKeys } from '../definitions/unique-keys.ts';
-import { backfillFormat, historyFormat, minimumFormat, orderedFormat } from '../replica/log/formats.ts';
 import { LateRemovals } from '../replica/migration/late-removals.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/names/spoke-names.ts';
 import { ImpliedValues } from '../replica/query/implied-values.ts';
@@ -189,14 +187,13 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 /** Opens a store that refuses writes while the heap is nearly full. */
 async function openWatchedStore(
   configuration: Configuration,
-  { collections, indexes, sinks = [], spokes, history }: Definitions,
+  { collections, indexes, spokes }: Definitions,
   { timers, random, heapBytes, logger, turns, timing, reads, environment, openStore }: System,
   watchers: Pick<StoreOptions, 'writeObserver' | 'lateRemovals' | 'newCounterGuard'>,
   heap: HeapWatch,
   closers: Closers,
 ): Promise<Store> {
   const { dataFolder, redisUrl, namespace, hub } = configuration;
-  const isLinked = hub !== undefined || spokes !== undefined;
   const options: StoreOptions = {
     folder: dataFolder,
     redisUrl,
@@ -222,10 +219,6 @@ async function openWatchedStore(
     ownersOf: (document) => ownersOf(collections, document),
     release,
     checksDefaults: true,
-    ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),
-    ...(history && { wantedFormat: historyFormat }),
-    ...(collections.some(({ migrate }) => migrate) && { wantedFormat: backfillFormat }),
-    ...(haveMinimums(collections) && { wantedFormat: minimumFormat }),
   };
   return await openStoreWithBuckets(configuration, options, closers, openStore);
 }

@@ -15,7 +15,7 @@ import { everything } from '../judgement.ts';
 import type { Rights } from '../rights.ts';
 import { conditionsOf, type SightRules } from '../rule-filter.ts';
 import { sightRules } from '../sight.ts';
-import { isTokenOf, tokenFor } from '../token-tags.ts';
+import { isTokenOf, taggedFor } from '../token-tags.ts';
 import { Verdicts } from '../verdicts.ts';
 import { deaf, GrantedLiveQuery, type GrantedOptions, isOpenFor, type LiveListener } from './granted-query.ts';
 import { type Following, JoinedLiveQuery, preparedTogether } from './joined-live.ts';
@@ -136,7 +136,7 @@ export class GuardedLiveQuery<Definition extends Watched, Change extends Followi
   }
 
   #tagged({ initial, change, token, writes }: LiveEvent<Change>): LiveEvent<Change> {
-    return { initial, change, token: tokenFor(this.rights, token, this.#replica.siteFormat), writes };
+    return { initial, change, token: taggedFor(this.rights, token), writes };
   }
 }
 

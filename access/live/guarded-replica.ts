@@ -25,7 +25,7 @@ import { fieldsReadBy, RuleTimeline } from '../rule-timeline.ts';
 import { SeenTransactions } from '../seen-transactions.ts';
 import { checkQuery, checkRead, sightRules } from '../sight.ts';
 import { textOf } from '../text.ts';
-import { isTokenOf, retaggedFor, taggedFor, tokenFor, unloggedIn } from '../token-tags.ts';
+import { isTokenOf, retaggedFor, taggedFor, unloggedIn } from '../token-tags.ts';
 import { aggregates, awaitRuleIndexes, GuardedLiveQuery, lists, preparedLive } from './guarded-live.ts';
 import { type CopyListener, LiveCopy } from './live-copy.ts';
 import { type LostFileListener, watchLostFiles } from './lost-files.ts';
@@ -127,7 +127,7 @@ export class GuardedReplica {
 
   /** The token as the principal gets it: with a tag of the principal's rights. */
   tokenFor(token: string): string {
-    return tokenFor(this.rights, token, this.#replica.siteFormat);
+    return taggedFor(this.rights, token);
   }
 
   /** A token that another principal has got, as this one gets it. */

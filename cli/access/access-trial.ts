@@ -193,12 +193,6 @@ export class SampleDocuments implements WholeWriter {
 
   noteAdmin(): void {}
 
-  requireBackfills(): void {}
-
-  tryBackfills(): boolean {
-    return true;
-  }
-
   require(): void {}
 
   requireUnchanged(): void {}

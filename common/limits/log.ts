@@ -32,8 +32,8 @@ export const logLimits = {
    * only gets the next format if all of these read it.
    */
   formatHeartbeats: 60,
-  /** The same, if something waits for the format: long enough to hear every replica that runs and reaches the site. */
-  wantedFormatHeartbeats: 3,
+  /** Long enough for a new replica to hear every replica that runs and reaches the site. */
+  listeningHeartbeats: 3,
   /** The newest entries, kept in memory to append again if the log is rolled back: a few minutes of a busy site. */
   keptEntryBytes: 32 * mebibyte,
   /** Chain hashes kept in memory to check tokens and messages. */

@@ -19,7 +19,7 @@ const format = 2;
 /** Like 2, but a delta may have an idempotency key and an author. */
 const keyedFormat = 3;
 /** Like 3, but a delta may have conditions and a subject, may have been made earlier, and may be of a spoke. */
-const fieldsFormat = 4;
+export const fieldsFormat = 4;
 export type BatchFormat = typeof format | typeof keyedFormat | typeof fieldsFormat;
 
 /** The flags of a frame: each marks a part that differs from the usual case. */
@@ -86,7 +86,7 @@ interface ReadBase extends Base {
 }
 
 /** The lowest format that can hold all deltas. */
-export function formatFor(deltas: readonly Delta[], lowest: BatchFormat = format): BatchFormat {
+function formatFor(deltas: readonly Delta[], lowest: BatchFormat = format): BatchFormat {
   if (lowest === fieldsFormat || deltas.some(hasFields)) return fieldsFormat;
   return deltas.some(isKeyed) ? keyedFormat : lowest;
 }

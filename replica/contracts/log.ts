@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { LogReplacedError } from '../../common/errors.ts';
 import type { Head } from '../crdt/version.ts';
-import { keyedFormat } from '../log/formats.ts';
+import { baseFormat } from '../log/formats.ts';
 import type { Log, LogEntry, OfferedTransaction } from '../log/log.ts';
 import { batch, shared, transaction, transactions } from './transactions.ts';
 
@@ -49,22 +49,19 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.head()).toEqual(head);
     });
 
-    it('P83: has the first format until a replica raises it for the present log, or one with keys if it is embedded', async () => {
+    it('P83: has the base format until a replica raises it for the present log, and never a lower one', async () => {
       await using site = await open();
       const head = await site.log.create('log');
-      if (site.log.storage === 'EMBEDDED') {
-        expect(site.log.format).toBeGreaterThanOrEqual(keyedFormat);
-        return;
-      }
-      expect(site.log.format).toBe(1);
-      await site.log.raiseFormat('another', 2);
+      await site.log.raiseFormat('another', baseFormat + 1);
+      await site.log.raiseFormat('log', baseFormat - 1);
       await site.another.head();
-      expect(site.another.format).toBe(1);
+      expect(site.another.format).toBe(baseFormat);
+      // A data folder with a format that this version does not read could not be opened again.
+      if (site.log.storage === 'EMBEDDED') return;
 
-      await site.log.raiseFormat('log', 2);
-      await site.log.raiseFormat('log', 1);
+      await site.log.raiseFormat('log', baseFormat + 1);
       await site.another.head();
-      expect(site.another.format).toBe(2);
+      expect(site.another.format).toBe(baseFormat + 1);
       expect(await site.log.create('two')).toEqual(head);
     });
 
@@ -72,11 +69,11 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       await using site = await open();
       const head = await site.log.create('log');
       if (site.log.storage === 'EMBEDDED') return;
-      await site.another.raiseFormat('log', 2);
+      await site.another.raiseFormat('log', baseFormat + 1);
 
       await expect(append(site.log, head, transaction('a.x', 1))).rejects.toMatchObject({ refused: true });
-      expect([await site.log.head(), site.log.format]).toEqual([head, 2]);
-      const inNew = { ...batch(transaction('a.x', 1)), format: 2 };
+      expect([await site.log.head(), site.log.format]).toEqual([head, baseFormat + 1]);
+      const inNew = { ...batch(transaction('a.x', 1)), format: baseFormat + 1 };
       expect(await site.log.append(inNew, head, 'secret')).toHaveLength(1);
     });
 

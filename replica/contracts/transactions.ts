@@ -1,5 +1,5 @@
 /** Transactions for tests of logs. A log does not decode deltas, so their bytes are arbitrary. */
-import { firstFormat } from '../log/formats.ts';
+import { baseFormat } from '../log/formats.ts';
 import type { Batch, OfferedTransaction } from '../log/log.ts';
 
 export interface TransactionParts {
@@ -28,7 +28,7 @@ export function transactions(origin: string, first: number, last: number): Offer
 export const shared = new TextEncoder().encode('shared: ');
 
 export const batch = (...transactions: readonly OfferedTransaction[]): Batch => ({
-  format: firstFormat,
+  format: baseFormat,
   shared,
   transactions,
 });

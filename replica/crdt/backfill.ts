@@ -32,12 +32,6 @@ const isBackfill = ({ backfill }: Backfilling): boolean => backfill !== undefine
 export const hasBackfills = ({ operations }: { readonly operations: readonly Backfilling[] }): boolean =>
   operations.some(isBackfill);
 
-/** M42. What is left writes default data, which every site format has. */
-export const withoutBackfills = <Operation extends Backfilling>(
-  operations: readonly Operation[],
-): readonly Operation[] =>
-  operations.some(isBackfill) ? operations.map((operation) => ({ ...operation, backfill: undefined })) : operations;
-
 /** Takes the place of the last digit of the client's hash, so documents keep their format. */
 const derivedSign = '+';
 const copiedSign = '=';

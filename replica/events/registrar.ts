@@ -9,17 +9,13 @@ import type { Logger } from '../../common/logger.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import { Backoff, pause, type Timers } from '../environment/timers.ts';
 import type { SinkSelection } from '../events.ts';
-import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { Replica } from '../replica.ts';
-import { historySink } from '../versions.ts';
 import { additionOf, sendCommands } from './commands.ts';
 import { declarationOf, type SinkCommand, selectionOf, selects } from './sink-state.ts';
 import type { StoredEvents } from './stored-events.ts';
 
 export interface RegistrarOptions {
   readonly replica: Pick<Replica, 'begin' | 'commit' | 'status'>;
-  /** As `SiteFormat` has it. */
-  readonly format: { askFor(format: number): Promise<void> | undefined };
   readonly state: { readonly prefix: { readonly events: StoredEvents } };
   readonly timers: Timers;
   readonly logger: Logger;
@@ -105,11 +101,8 @@ export class Registrar {
   /** @returns why the site cannot take them now; undefined if they are durable */
   async #send(commands: readonly SinkCommand[]): Promise<string | undefined> {
     if (commands.length === 0) return undefined;
-    const { replica, format, signal } = this.#options;
+    const { replica } = this.#options;
     try {
-      // O1. A replica that derives no events would write snapshots without them.
-      const needed = commands.some(({ sink }) => sink === historySink) ? historyFormat : orderedFormat;
-      for (let asked = format.askFor(needed); asked && !signal.aborted; asked = format.askFor(needed)) await asked;
       const additions = commands.flatMap((command) => this.#additionsBy(command));
       await sendCommands(replica, commands, additions);
       return undefined;

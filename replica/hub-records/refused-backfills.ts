@@ -37,7 +37,7 @@ export function* redoRefused(writer: DocumentWriter, written: Written, spoke: st
     return undefined;
   }
   yield* each(operations, ({ backfill, ...intent }) => {
-    if (backfill && writer.tryBackfills()) {
+    if (backfill) {
       if (!judged.has(backfill)) judged.set(backfill, judge(backfill));
       const taken = judged.get(backfill);
       if (taken) writer.redo(collection, id, backfilling(root(), intent, taken));

@@ -11,7 +11,7 @@ import { logLimits } from '../../common/limits/log.ts';
 import { gateFile } from '../../common/lmdb/gate.ts';
 import type { Head } from '../crdt/version.ts';
 import type { Turns } from '../environment/turns.ts';
-import { keyedFormat, readableFormats } from '../log/formats.ts';
+import { readableFormats } from '../log/formats.ts';
 import type { Journal, KeptFormat } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { CopiedFolder } from './copied-folder.ts';
@@ -33,8 +33,9 @@ const formats = {
   EMBEDDED: { first: 1, usual: 2 },
   REPLICA: { first: 1, usual: 1 },
 } as const;
+const usualSiteFormat = 2;
 const folderFormat = (kind: FolderKind, siteFormat: number): number =>
-  formats[kind].usual + Math.max(0, siteFormat - keyedFormat);
+  formats[kind].usual + Math.max(0, siteFormat - usualSiteFormat);
 const identityKey = Buffer.from('folder');
 const detachedKey = Buffer.from('detached');
 
@@ -216,7 +217,7 @@ const unopenable = (path: string, error: unknown): ConfigurationError =>
       `${name('DATA_DIR')}: the store in ${path} cannot be opened (${reasonOf(error)}): restore it from a backup, or set another`,
   ]);
 
-const identityOf = (kind: FolderKind, namespace: string, siteFormat = keyedFormat): Buffer =>
+const identityOf = (kind: FolderKind, namespace: string, siteFormat = usualSiteFormat): Buffer =>
   Buffer.from(JSON.stringify({ format: folderFormat(kind, siteFormat), kind, namespace }));
 
 /** The folder's record of itself. Its format says that of the site, so an earlier version refuses the whole folder. */
@@ -232,7 +233,7 @@ export class FolderRecord implements KeptFormat {
     this.#meta = meta;
     this.#namespace = namespace;
     this.#kind = kind;
-    this.siteFormat = keyedFormat + Math.max(0, format - formats[kind].usual);
+    this.siteFormat = usualSiteFormat + Math.max(0, format - formats[kind].usual);
   }
 
   async keepSiteFormat(format: number): Promise<void> {

@@ -9,7 +9,7 @@ import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { admit } from '../log/admission.ts';
 import { decodeEntry, encodeEntry, entriesAfter, markAtStart } from '../log/entry.ts';
 import { checkSeen, decodeFollowing, type StoredEntry } from '../log/following.ts';
-import { keyedFormat } from '../log/formats.ts';
+import { baseFormat } from '../log/formats.ts';
 import { isLogId, isMark } from '../log/ids.ts';
 import type { KeptFormat } from '../log/journal.ts';
 import type { Batch, Log, LogEntry, OriginClaim } from '../log/log.ts';
@@ -67,7 +67,7 @@ export class LmdbLog implements Log {
     return this.#head === undefined ? undefined : publicHead(this.#head);
   }
 
-  async create(log: LogId, _keepMilliseconds?: number, format = keyedFormat): Promise<Head> {
+  async create(log: LogId, _keepMilliseconds?: number, format = baseFormat): Promise<Head> {
     if (this.#head === undefined) await refusing(this.#format.keepSiteFormat(format));
     return this.#store.inTurn(async () => {
       const head = this.#head ?? { log, position: 0, mark: markAtStart(log), logBytes: 0 };

@@ -1,11 +1,11 @@
 /** Prepares transactions for a log: encodes their deltas together, and adds what admission needs. */
 
 import { invariant } from '../../common/invariant.ts';
-import { encodeBatch } from '../codec/delta-codec.ts';
+import { encodeBatch, fieldsFormat } from '../codec/delta-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { LogId, Origin } from '../crdt/version.ts';
 import type { Steps } from '../environment/turns.ts';
-import { batchFormatOf, firstFormat } from './formats.ts';
+import { baseFormat } from './formats.ts';
 import type { Batch, LogEntry, OfferedTransaction } from './log.ts';
 
 export interface Offer {
@@ -14,9 +14,9 @@ export interface Offer {
 }
 
 /** @param log the log to append to @param format the site's format */
-export function* batchOf(log: LogId, offers: readonly Offer[], format = firstFormat): Steps<Batch> {
+export function* batchOf(log: LogId, offers: readonly Offer[], format = baseFormat): Steps<Batch> {
   const deltas = offers.map(({ delta }) => delta);
-  const { shared, frames } = yield* encodeBatch(log, deltas, batchFormatOf(format));
+  const { shared, frames } = yield* encodeBatch(log, deltas, fieldsFormat);
   const transactions = offers.map(({ delta, isOverdue }, index): OfferedTransaction => {
     const { origin, number, context } = delta;
     const frame = frames[index];

@@ -1,23 +1,17 @@
 /**
  * The format of a site: one number for all formats that its replicas share, in the log, in snapshots and as messages.
- * docs/internals/protocol.md, P82 to P84.
+ * A replica writes `baseFormat` or a later one. It reads the earlier ones, because logs and snapshots keep their bytes.
  *
- * site format   batch in an entry   all else
- * 1             2                   as docs/internals/codec.md and protocol.md say
- * 2             3                   the same, with idempotency keys in chunks, snapshots by ranges of keys, and
- *                                   checksums in the chunks of attachments
- * 3             4                   the same, with conditions, subjects and earlier writes in deltas, and with their
- *                                   traces in snapshots. A site gets it only if something needs it (C6)
- * 4             4                   the same, with versions, undos and erasures. A site gets it only if it uses them
- * 5             4                   the same, with backfills in deltas. A site gets it only if it migrates documents
- * 6             4                   the same, with conditions on counters. A site gets it only if a counter has `min`
+ * site format   batch in an entry   what it adds
+ * 1             2
+ * 2             3                   idempotency keys, snapshots by ranges of keys, checksums in chunks of attachments
+ * 3             4                   conditions, subjects and earlier writes in deltas, and their traces in snapshots
+ * 4             4                   versions, undos and erasures
+ * 5             4                   backfills in deltas
+ * 6             4                   conditions on counters
  */
 
 import { UnknownFormatError } from '../../common/errors.ts';
-import { type BatchFormat, formatFor } from '../codec/delta-codec.ts';
-import { hasBackfills } from '../crdt/backfill.ts';
-import { isCounterCondition } from '../crdt/counter-conditions.ts';
-import type { Delta } from '../crdt/delta.ts';
 
 /** The first and the last format, both included. */
 export type FormatRange = readonly [from: number, to: number];
@@ -25,35 +19,13 @@ export type FormatRange = readonly [from: number, to: number];
 /** The format of a site that states none, and the only one read by a replica that does not state what it reads. */
 export const firstFormat = 1;
 
-/** The first format with idempotency keys, and with ranges in snapshots. */
-export const keyedFormat = 2;
+/** The lowest format that this version writes. It is the newest one that the previous release reads. */
+export const baseFormat = 6;
 
-/** The first format with conditions and events. */
-export const orderedFormat = 3;
-
-/** The first format with history, undo and erasure. */
-export const historyFormat = 4;
-
-/** The first format in which migrated values keep their stamps. */
-export const backfillFormat = 5;
-
-/** The first format in which the log judges the minimums of counters. */
-export const minimumFormat = 6;
-
-/** The formats that this version reads. */
-export const readableFormats: FormatRange = [firstFormat, minimumFormat];
+/** The formats that this version reads. A site rises to the last one once all its replicas read it. */
+export const readableFormats: FormatRange = [firstFormat, 6];
 
 /** @throws {UnknownFormatError} this version does not read the site's format */
 export function checkFormat(format: number, [from, to]: FormatRange): void {
   if (format < from || format > to) throw new UnknownFormatError('the site', format);
-}
-
-/** The format of the batches in entries. */
-export const batchFormatOf = (siteFormat: number): BatchFormat =>
-  siteFormat < keyedFormat ? 2 : siteFormat < orderedFormat ? 3 : 4;
-
-/** The lowest format of a site whose log can hold these deltas. */
-export function siteFormatFor(deltas: readonly Delta[]): number {
-  if (deltas.some(({ conditions }) => conditions?.some(isCounterCondition))) return minimumFormat;
-  return deltas.some(({ operations }) => operations.some(hasBackfills)) ? backfillFormat : formatFor(deltas) - 1;
 }

@@ -85,7 +85,7 @@ export interface Log {
    * Creates a log with this id if there is none, and returns the head of the present log. The same step deletes the
    * origins and the manifest of an earlier log.
    * @param keepMilliseconds how long a new log is not trimmed (Snapshots.trim); 0 by default
-   * @param format P82. The format of the site that begins with a new log; the first one by default
+   * @param format P82. The format of the site that begins with a new log; `baseFormat` by default
    * @throws {LogUnavailableError}
    */
   create(log: LogId, keepMilliseconds?: number, format?: number): Promise<Head>;

@@ -4,7 +4,7 @@ import { logLimits } from '../../common/limits/log.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { bodyOf, markAtStart } from '../log/entry.ts';
 import { decodeFollowing, type StoredEntry } from '../log/following.ts';
-import { firstFormat } from '../log/formats.ts';
+import { baseFormat, firstFormat } from '../log/formats.ts';
 import { isMark, isOrigin } from '../log/ids.ts';
 import type { Batch, Log, LogEntry, OfferedTransaction, OriginClaim } from '../log/log.ts';
 import { parseNumber } from '../log/sealed.ts';
@@ -73,7 +73,7 @@ export class RedisLog implements Log {
     }
   }
 
-  async create(log: LogId, keepMilliseconds = 0, format = firstFormat): Promise<Head> {
+  async create(log: LogId, keepMilliseconds = 0, format = baseFormat): Promise<Head> {
     const { redis } = this.#connections.writer;
     const { log: key, origins, manifest, kept } = this.#keys;
     const answer = redis.tidelineCreate(key, origins, manifest, kept, log, markAtStart(log), keepMilliseconds, format);

@@ -157,7 +157,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     parts.follower.readInBackground();
     if (this.#link.kind === 'blocked') rejoin.passBlock();
     else if (this.#link.kind === 'attached') parts.snapshotWriter?.consider();
-    parts.format.consider();
+    parts.format.consider(this.#link.kind === 'attached' ? parts.state.head.log : undefined);
     parts.forgetter.beat();
   }
 

@@ -10,11 +10,10 @@ import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
 import type { Turns } from '../environment/turns.ts';
 import type { Bucket } from '../log/bucket.ts';
-import { historyFormat, orderedFormat } from '../log/formats.ts';
+import { baseFormat } from '../log/formats.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
-import { requestsIn } from '../sync/forgetting-records.ts';
 import { heal } from '../sync/healing/heal.ts';
 import { listCopies, readCopy } from '../sync/snapshots/copies.ts';
 import { LoadInterrupted } from '../sync/snapshots/load.ts';
@@ -22,7 +21,6 @@ import { loadCopy } from '../sync/snapshots/load-copy.ts';
 import { LoadProgress } from '../sync/snapshots/load-progress.ts';
 import type { Tables } from '../table/table.ts';
 import { isSystemCollection } from '../values/collections.ts';
-import { historySink } from '../versions.ts';
 
 export interface RecoverParts {
   /** The namespace's part of the bucket. */
@@ -62,9 +60,8 @@ export async function recover(parts: RecoverParts): Promise<Recovered> {
       'REDIS_URL: another process is beginning a site in that Redis, or was killed at it: if no replica is ready in a minute, run this again',
     ]);
   }
-  // C6. A new head has the first format, and no empty replica remembers that the documents need a later one.
-  const needsHistory = prefix.events.sinks.has(historySink) || requestsIn(prefix) > 0;
-  await parts.log.raiseFormat(head.log, needsHistory ? historyFormat : orderedFormat);
+  // A new head has the first format, so a release that cannot read these documents would not refuse the site.
+  await parts.log.raiseFormat(head.log, baseFormat);
   return recovered;
 }
 

@@ -9,7 +9,7 @@ import type { StagingObserver } from '../environment/write-observer.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
 import type { Events } from '../events.ts';
 import { SeenHistories } from '../history/contexts.ts';
-import { orderedFormat, readableFormats } from '../log/formats.ts';
+import { readableFormats } from '../log/formats.ts';
 import { newOrigin } from '../log/ids.ts';
 import { decodeToken } from '../names/causality-token.ts';
 import { defaultTiming, type ReplicaOptions, type ReplicaTiming, type RunningOptions } from '../options.ts';
@@ -35,7 +35,15 @@ import type {
 } from '../replica.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from '../status.ts';
 import { Link } from '../sync/link.ts';
-import { chooseOrigin, openPrefix, StartAborted, type StartOptions, unsentOf } from '../sync/start/start.ts';
+import { SiteFormat } from '../sync/site-format.ts';
+import {
+  adoptFormat,
+  chooseOrigin,
+  openPrefix,
+  StartAborted,
+  type StartOptions,
+  unsentOf,
+} from '../sync/start/start.ts';
 import { TableWriter } from '../sync/table-writer.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
 import type { View } from '../view.ts';
@@ -348,7 +356,10 @@ class RunningReplica implements WholeReplica {
     participation.peers.start();
     const journaled = (await journal?.load()) ?? [];
     participation.unsentAtStart = journaled.length;
-    const { prefix, manifest, missing, isReached } = await openPrefix(start, journaled);
+    const loaded = await openPrefix(start, journaled);
+    const format = new SiteFormat({ ...start, peers: participation.peers });
+    await adoptFormat(start, format, loaded);
+    const { prefix, manifest, missing, isReached } = loaded;
     const seen = new SeenHistories();
     const unsent = journal ? await unsentOf(journal, prefix, seen) : [];
     const evictions = (await journal?.loadEvictions()) ?? [];
@@ -362,7 +373,7 @@ class RunningReplica implements WholeReplica {
     this.#parts = putTogether({
       ...{ options: this.#options, timing: this.#timing, clock: this.#clock, link: this.#link },
       ...{ waiters: this.#waiters, statusWatch: this.#statusWatch, tableWriter: this.#tableWriter },
-      ...{ observer: participation, peers: participation.peers, prefix, seen, origin, secret },
+      ...{ observer: participation, peers: participation.peers, format, prefix, seen, origin, secret },
       replica: this,
       signal: this.#closes.signal,
       // P51. A claimed origin takes its next numbers from the clock, which may have been set back.
@@ -402,8 +413,5 @@ class RunningReplica implements WholeReplica {
 
 /** Opens a replica at once; `ready` resolves when it has caught up. The replica does not close its adapters. */
 export function openReplica(options: ReplicaOptions): Replica {
-  // N1. No released version that lacks this format could load a generation in a bucket.
-  const wantedFormat = Math.max(orderedFormat, options.wantedFormat ?? 0);
-  const wanted = options.snapshots && options.snapshotBucket && { wantedFormat };
-  return new RunningReplica({ ...options, ...wanted, turns: options.turns ?? turnsBy(options.timers) });
+  return new RunningReplica({ ...options, turns: options.turns ?? turnsBy(options.timers) });
 }

@@ -36,7 +36,7 @@ import type { Link } from '../sync/link.ts';
 import { Outbox } from '../sync/outbox/outbox.ts';
 import { Unsent } from '../sync/outbox/unsent.ts';
 import type { Peers } from '../sync/peers.ts';
-import { SiteFormat } from '../sync/site-format.ts';
+import type { SiteFormat } from '../sync/site-format.ts';
 import { SnapshotWriter } from '../sync/snapshots/snapshot-writer.ts';
 import { evictionMarks } from '../sync/start/eviction-marks.ts';
 import type { TableWriter } from '../sync/table-writer.ts';
@@ -79,6 +79,7 @@ export interface WiringOptions {
   readonly link: Link;
   readonly observer: LogObserver;
   readonly peers: Peers;
+  readonly format: SiteFormat;
   readonly prefix: Prefix;
   readonly seen: SeenHistories;
   readonly origin: Origin;
@@ -92,8 +93,8 @@ export interface WiringOptions {
 
 export function putTogether(given: WiringOptions): Parts {
   const { options, timing, clock, waiters, statusWatch, tableWriter, link, observer, prefix, seen } = given;
-  const { origin, secret, lastNumber, peers, replica, signal } = given;
-  const { log, snapshots, journal, logger, timers, turns, random, wantedFormat, reads = readableFormats } = options;
+  const { origin, secret, lastNumber, peers, format, replica, signal } = given;
+  const { log, snapshots, journal, logger, timers, turns, random, reads = readableFormats } = options;
   const { writeObserver, lateRemovals } = options;
   const { viewMilliseconds, retryMilliseconds, contextMilliseconds, appliedDocuments } = timing;
 
@@ -113,13 +114,11 @@ export function putTogether(given: WiringOptions): Parts {
   const follower = new Follower({ log, logger, turns, place: state, applier, link, observer, reads, appliedDocuments });
   const outbox = new Outbox({
     ...{ log, journal, logger, timers, turns, secret, retryMilliseconds, contextMilliseconds },
-    ...{ link, unsent, state, follower, tableWriter, reads, writeObserver },
+    ...{ link, unsent, state, follower, tableWriter, format, writeObserver },
   });
   link.watch(outbox);
-  const format = new SiteFormat({ log, journal, logger, link, peers, state, reads, wantedFormat });
-  link.watch(format);
-  const order = new SiteOrder({ state, link, format, timers, newOrigin: () => newOrigin(options.name, random) });
-  const idempotent = new IdempotentRequests({ state, log, waiters, hidden: unsent });
+  const order = new SiteOrder({ state, link, timers, newOrigin: () => newOrigin(options.name, random) });
+  const idempotent = new IdempotentRequests({ state, waiters, hidden: unsent });
   const standing = new Standing(state, link);
   const hubCollections = () => spokes.collections;
   const transactions = new Transactions({
@@ -133,7 +132,6 @@ export function putTogether(given: WiringOptions): Parts {
       lastNumber,
       idempotent,
       order,
-      format,
       standing,
       timers,
       turns,
@@ -150,10 +148,10 @@ export function putTogether(given: WiringOptions): Parts {
     );
     built.catch((error: unknown) => logger.error({ err: error }, 'the order of changes cannot be built'));
   });
-  const events = new ReplicaEvents({ replica, state, format, timers, logger, signal });
+  const events = new ReplicaEvents({ replica, state, timers, logger, signal });
   state.watch(events);
   const scrubbing = new Scrubbing({ ...options, state, tableWriter, signal });
-  const upkeep = { ...options, ...timing, state, peers, format, scrubbing };
+  const upkeep = { ...options, ...timing, state, peers, scrubbing };
   const snapshotWriter = snapshots && new SnapshotWriter({ ...upkeep, snapshots });
   const forgetter = new Forgetter({ ...upkeep, replica, origin, link, tableWriter, snapshotWriter, signal });
   const questions = new Asking({ link, timers, logger, replica });

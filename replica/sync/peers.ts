@@ -122,11 +122,11 @@ export class Peers {
     return this.#returned > heartbeats;
   }
 
-  /** P83. Whether all replicas that were heard within logLimits.formatHeartbeats and did not leave read a format. */
-  allRead(format: number): boolean {
+  /** P83. The replicas that do not read a format, of those that were heard lately and did not leave. */
+  notReading(format: number): readonly Origin[] {
     const oldest = this.#returned - logLimits.formatHeartbeats;
     for (const [origin, { at }] of this.#reads) if (at < oldest) this.#reads.delete(origin);
-    return [...this.#reads.values()].every(({ reads }) => reads[0] <= format && format <= reads[1]);
+    return [...this.#reads].filter(([, { reads }]) => format < reads[0] || reads[1] < format).map(([origin]) => origin);
   }
 
   /** N4. Whether all running replicas want the snapshots in a bucket; in Redis if the address is undefined. */

@@ -1,182 +1,114 @@
-/** Raises the format of the site, and remembers the highest one that it had. docs/internals/protocol.md, P83 and C6. */
-import { StoreUnavailableError } from '../../common/errors.ts';
+/**
+ * Decides in which format this replica writes, and raises the site to it. A site gets `baseFormat` at the replica's
+ * start, and the newest format once all its replicas read that. The format never falls, unless Redis loses it.
+ */
+import { ConfigurationError, LogUnavailableError } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
-import type { Head } from '../crdt/version.ts';
-import {
-  backfillFormat,
-  type FormatRange,
-  historyFormat,
-  keyedFormat,
-  minimumFormat,
-  orderedFormat,
-} from '../log/formats.ts';
-import type { Journal } from '../log/journal.ts';
+import type { LogId } from '../crdt/version.ts';
+import { baseFormat, type FormatRange, firstFormat } from '../log/formats.ts';
+import type { KeptFormat } from '../log/journal.ts';
 import type { Log } from '../log/log.ts';
-import type { Link, LinkWatcher } from './link.ts';
-import type { Peers } from './peers.ts';
+import { nameOf, type Peers } from './peers.ts';
 
 export interface SiteFormatOptions {
   readonly log: Pick<Log, 'format' | 'storage' | 'raiseFormat' | 'head'>;
-  readonly journal: Pick<Journal, 'siteFormat' | 'keepSiteFormat'> | undefined;
+  readonly journal: Partial<KeptFormat> | undefined;
   readonly logger: Logger;
-  readonly link: Pick<Link, 'kind'>;
-  readonly peers: Pick<Peers, 'hasListened' | 'allRead'>;
-  readonly state: { readonly head: Head };
+  readonly peers: Pick<Peers, 'hasListened' | 'notReading'>;
   readonly reads: FormatRange;
-  readonly wantedFormat: number | undefined;
 }
 
-const featuresByFormat: ReadonlyMap<number, string> = new Map([
-  [orderedFormat, 'basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks'],
-  [historyFormat, 'history, undo, erase'],
-  [backfillFormat, 'tideline migrate --defaults'],
-  [minimumFormat, 'the option min of a counter'],
-]);
-
-/** M42 */
-const plainBackfillsWarning = `migrate runs without site format ${backfillFormat}, so an older offline edit may replace a migrated value without a conflict: upgrade and connect all replicas`;
-
-export class SiteFormat implements LinkWatcher {
+export class SiteFormat {
   readonly #options: SiteFormatOptions;
-  #wanted: number;
-  #highest: number;
-  #kept: number;
-  #isRaising = false;
-  #hasWarned = false;
-  /** The attempts after which the log still had its former format, as one with an adapter of one's own may. */
-  #refusals = 0;
-  /** Writes that wait for the next look at the format. */
-  readonly #waiting: (() => void)[] = [];
+  /** The highest format in which this process has seen its site. */
+  #seen = firstFormat;
+  #upkeep: Promise<void> | undefined;
 
   constructor(options: SiteFormatOptions) {
     this.#options = options;
-    this.#wanted = options.wantedFormat ?? keyedFormat;
-    this.#kept = options.journal?.siteFormat ?? keyedFormat;
-    this.#highest = this.#kept;
   }
 
-  /** Whether this replica has ever seen its site in the format of conditions and subjects. */
-  get isOrdered(): boolean {
-    return this.has(orderedFormat);
+  /** The format of this replica's batches. The log refuses them as long as the site has another one. */
+  get written(): number {
+    const { log, journal, reads } = this.#options;
+    this.#seen = Math.max(this.#seen, log.format);
+    return Math.min(reads[1], Math.max(baseFormat, this.#seen, journal?.siteFormat ?? firstFormat));
   }
 
-  /** Whether this replica has ever seen its site in this format, or a later one. */
-  has(format: number): boolean {
-    this.#highest = Math.max(this.#highest, this.#options.log.format);
-    return this.#highest >= format;
-  }
-
-  askForOrder(): Promise<void> | undefined {
-    return this.askFor(orderedFormat);
+  /** Whether the replica must hear the others before it can tell if the site may get the written format. */
+  get isListening(): boolean {
+    return this.#dependsOnPeers && !this.#options.peers.hasListened(logLimits.listeningHeartbeats);
   }
 
   /**
-   * Asks for a format that a site gets only if something needs it.
-   * @returns undefined if the site has it; otherwise settles when it is worth asking again
-   * @throws {StoreUnavailableError} a running replica does not read it
+   * Call it at the start. If the site or the disk takes no write now, the next heartbeat or append tries again.
+   * @param log undefined if the site cannot be reached
+   * @throws {ConfigurationError} a running replica cannot read the written format
    */
-  askFor(format: number): Promise<void> | undefined {
-    if (this.has(format)) return undefined;
-    this.#wanted = Math.max(this.#wanted, format);
-    this.#checkReaders(format);
-    if (this.#refusals > logLimits.wantedFormatHeartbeats)
-      throw new StoreUnavailableError(`this write needs site format ${format}, and the log does not take that format`);
-    const looked = new Promise<void>((resolve) => this.#waiting.push(resolve));
-    this.#raise();
-    return looked;
-  }
-
-  /** Like `askFor`, for a write that can do without the format: undefined also if the site cannot get it now. */
-  tryFor(format: number): Promise<void> | undefined {
-    const { link, peers, reads } = this.#options;
-    const isPossible = link.kind === 'attached' && reads[1] >= format && peers.allRead(format) && this.#refusals === 0;
-    if (isPossible) return this.askFor(format);
-    if (format === backfillFormat && !this.has(format) && !this.#hasWarned) {
-      this.#hasWarned = true;
-      this.#options.logger.warn({ format }, plainBackfillsWarning);
-    }
-    return undefined;
+  async adopt(log: LogId | undefined): Promise<void> {
+    const problem = this.#olderReplicasProblem();
+    if (problem !== undefined) throw new ConfigurationError([problem]);
+    await this.#keepUp(log);
   }
 
   /**
-   * M36. Like `askForOrder`, for a transaction that was made earlier. A replica that is cut off cannot ask: it decides
-   * for the format, unless it had heard a replica that does not read it, and raises the site's when it is back.
+   * Call it before each append.
+   * @returns undefined if the site has the written format; otherwise settles once the site was raised to it
+   * @throws {LogUnavailableError} as a rejection
    */
-  askForEarlier(): Promise<void> | undefined {
-    if (this.isOrdered || this.#options.link.kind === 'attached') return this.askForOrder();
-    this.#checkReaders(orderedFormat);
-    this.#highest = orderedFormat;
-    this.#keep();
-    return undefined;
+  ensure(log: LogId): Promise<void> | undefined {
+    if (this.#options.log.format >= this.written) return undefined;
+    const problem = this.isListening
+      ? `this replica listens for the others before it raises the site to format ${this.written}`
+      : this.#olderReplicasProblem();
+    if (problem !== undefined) return Promise.reject(new LogUnavailableError(problem, true));
+    return this.#raise(log, this.written);
   }
 
-  #checkReaders(format: number): void {
-    if (this.#options.reads[1] >= format && this.#options.peers.allRead(format)) return;
-    const features = featuresByFormat.get(format);
-    throw new StoreUnavailableError(
-      `this write needs site format ${format} (${features}), and a replica of the site does not read it: upgrade all replicas`,
-    );
+  /** Call it at each heartbeat. @param log undefined while the replica is cut off */
+  consider(log: LogId | undefined): void {
+    this.#upkeep ??= this.#keepUp(log).finally(() => {
+      this.#upkeep = undefined;
+    });
   }
 
-  /** Call it at each heartbeat. */
-  consider(): void {
-    this.#keep();
-    this.#raise();
-    this.#wake();
+  /** False if the site has had the written format: then Redis has only lost the number, and the data still needs it. */
+  get #dependsOnPeers(): boolean {
+    return this.written > this.#seen && this.#options.log.storage === 'REDIS';
   }
 
-  linkChanged(): void {
-    this.consider();
+  #olderReplicasProblem(): string | undefined {
+    const older = this.#dependsOnPeers ? this.#options.peers.notReading(this.written) : [];
+    if (older.length === 0) return undefined;
+    return `these running replicas cannot read site format ${this.written}: ${older.map(nameOf).join(', ')}. Only the previous release can run beside this one: stop all replicas, and then start them with this release (docs/guide/older-releases.md)`;
   }
 
-  /** Lets the waiting writes ask again. */
-  #wake(): void {
-    for (const resolve of this.#waiting.splice(0)) resolve();
-  }
-
-  /** The format that the site may get now. */
+  /** The highest format that the site may get now. */
   #next(): number {
     const { log, peers, reads } = this.#options;
-    // The site lost its format together with its head, but its documents and snapshots still need it.
-    if (this.isOrdered && log.format < this.#highest && reads[1] >= this.#highest) return this.#highest;
-    const hasListened = log.storage === 'EMBEDDED' || peers.hasListened(logLimits.wantedFormatHeartbeats);
-    for (let wanted = Math.min(this.#wanted, reads[1]); hasListened && wanted > keyedFormat; wanted -= 1)
-      if (peers.allRead(wanted)) return wanted;
-    const isUsual = reads[1] >= keyedFormat && peers.hasListened(logLimits.formatHeartbeats);
-    return isUsual && peers.allRead(keyedFormat) ? keyedFormat : log.format;
+    const [, newest] = reads;
+    if (log.storage === 'EMBEDDED') return newest;
+    if (peers.hasListened(logLimits.formatHeartbeats) && peers.notReading(newest).length === 0) return newest;
+    return this.isListening || this.#olderReplicasProblem() !== undefined ? log.format : this.written;
   }
 
-  #raise(): void {
-    const { log, link, state, logger } = this.#options;
-    const format = this.#next();
-    if (this.#isRaising || link.kind !== 'attached' || format <= log.format) return;
-    this.#isRaising = true;
-    const raised = async () => {
-      await log.raiseFormat(state.head.log, format);
-      await log.head();
-      // Otherwise the writes that wait would ask again without a pause.
-      this.#refusals = log.format < format ? this.#refusals + 1 : 0;
-      if (log.format < format) return;
-      logger.info({ format }, 'all replicas that were heard read another format: the site is written in it');
-      this.#keep();
-      this.#wake();
-    };
-    raised()
-      .catch((error: unknown) => logger.warn({ err: error }, 'the format of the site could not be raised'))
-      .finally(() => {
-        this.#isRaising = false;
-      });
+  async #keepUp(id: LogId | undefined): Promise<void> {
+    const { log, journal, logger } = this.#options;
+    try {
+      const next = this.#next();
+      if (id !== undefined && next > log.format) await this.#raise(id, next);
+      // A version that does not read this format must refuse the data folder, whose journal may have writes in it.
+      await journal?.keepSiteFormat?.(this.written);
+    } catch (error) {
+      logger.warn({ err: error }, 'the format of the site could not be raised, or noted in the data folder');
+    }
   }
 
-  /** C7. The data folder notes the format, so that a version that does not read it refuses the folder. */
-  #keep(): void {
-    const { journal, logger, reads } = this.#options;
-    if (!this.isOrdered || this.#kept >= this.#highest || this.#highest > reads[1]) return;
-    this.#kept = this.#highest;
-    journal?.keepSiteFormat?.(this.#highest).catch((error: unknown) => {
-      this.#kept = keyedFormat;
-      logger.warn({ err: error }, 'the format of the site could not be noted in the data folder');
-    });
+  async #raise(id: LogId, format: number): Promise<void> {
+    const { log, logger } = this.#options;
+    await log.raiseFormat(id, format);
+    await log.head();
+    if (log.format === format) logger.info({ format }, 'the site is written in a higher format');
   }
 }

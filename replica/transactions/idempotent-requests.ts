@@ -7,15 +7,12 @@ import {
   IdempotencyMismatchError,
   OutcomeUnknownError,
   ReplicaBehindError,
-  StoreUnavailableError,
 } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import { isConditional, type StagedTransaction } from '../history/staged.ts';
-import { keyedFormat } from '../log/formats.ts';
-import type { Log } from '../log/log.ts';
 import type { IdempotencyKey } from '../replica.ts';
 import { horizonId, horizonIn, hubRequestsCollection, recordedRequest } from '../sites/requests/request-records.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
@@ -36,7 +33,6 @@ interface Running {
 
 export interface IdempotentRequestsOptions {
   readonly state: ReplicaState;
-  readonly log: Pick<Log, 'format'>;
   /** Waits for changes of the state. */
   readonly waiters: {
     wait(isHere: () => boolean, maximumMilliseconds: number, missing: () => number): Promise<void>;
@@ -48,8 +44,6 @@ export interface IdempotentRequestsOptions {
 export class IdempotentRequests implements StateWatcher {
   readonly #options: IdempotentRequestsOptions;
   readonly #running = new Map<string, Running>();
-  /** Whether the site was ever seen in a format with keys. */
-  #hasKeys = false;
 
   constructor(options: IdempotentRequestsOptions) {
     this.#options = options;
@@ -60,7 +54,7 @@ export class IdempotentRequests implements StateWatcher {
    * Waits for another request with the key, if one runs here.
    * @returns the transaction that counts for the key; if this replica knows none, a claim, which the
    *   caller must release
-   * @throws {IdempotencyMismatchError} @throws {StoreUnavailableError} @throws {OutcomeUnknownError}
+   * @throws {IdempotencyMismatchError} @throws {OutcomeUnknownError}
    * @throws {IdempotencyExpiredError} W30: an earlier attempt may have counted, under a key that is forgotten
    */
   async claim(asked: IdempotencyKey): Promise<KeyedTransaction | Claim> {
@@ -72,8 +66,6 @@ export class IdempotentRequests implements StateWatcher {
       if (known) return this.#checked(known, asked);
       await (running ? running.ended : this.#outcome(key));
     }
-    if (!this.hasKeys)
-      throw new StoreUnavailableError('no Idempotency-Key is accepted until all replicas of the site run this version');
     if (asked.since !== undefined && !this.reachBackTo(asked.since)) throw new IdempotencyExpiredError();
     return this.#begin(asked);
   }
@@ -128,13 +120,6 @@ export class IdempotentRequests implements StateWatcher {
   applied({ delta: { origin, number, idempotency }, isVoid }: PreparedTransaction): void {
     const running = idempotency && this.#running.get(idempotency.key);
     if (running && !isVoid) running.counted = { ...idempotency, origin, number };
-  }
-
-  /** P89. Whether this replica has seen its site in a format with keys and authors. */
-  get hasKeys(): boolean {
-    const { log, state } = this.#options;
-    this.#hasKeys ||= log.format >= keyedFormat || state.prefix.idempotencyKeys.size > 0;
-    return this.#hasKeys;
   }
 
   #checked(counted: KeyedTransaction, { fingerprint }: IdempotencyKey): KeyedTransaction {

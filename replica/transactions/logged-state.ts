@@ -4,7 +4,6 @@ import { TokenUnreachableError } from '../../common/errors.ts';
 import { touchPosition } from '../crdt/document.ts';
 import type { LastWriter } from '../crdt/document-node.ts';
 import { mayBeOf } from '../history/closed-logs.ts';
-import { backfillFormat } from '../log/formats.ts';
 import type { Token } from '../names/causality-token.ts';
 import { withoutForm } from '../query/filters/fields.ts';
 import type { DocumentKey } from '../query/indexes/document-reader.ts';
@@ -13,22 +12,15 @@ import type { StoredDocument } from '../query/stored-document.ts';
 import { filterOf } from '../sites/filters.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
-import type { SiteFormat } from '../sync/site-format.ts';
 import type { Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import { historySink } from '../versions.ts';
 
 export class LoggedState {
   readonly #state: Pick<ReplicaState, 'prefix'>;
-  readonly #format: Pick<SiteFormat, 'has'>;
 
-  constructor(state: Pick<ReplicaState, 'prefix'>, format: Pick<SiteFormat, 'has'>) {
+  constructor(state: Pick<ReplicaState, 'prefix'>) {
     this.#state = state;
-    this.#format = format;
-  }
-
-  get takesBackfills(): boolean {
-    return this.#format.has(backfillFormat);
   }
 
   get keepsHistory(): boolean {

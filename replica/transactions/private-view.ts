@@ -79,7 +79,6 @@ export class PrivateView extends RunNotes implements WholeWriter {
     super();
     this.sight = sight;
     this.#logged = logged;
-    this.takesBackfills = logged?.takesBackfills ?? false;
     this.#beside = beside;
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
@@ -381,7 +380,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   ): StoredDocument {
     if (!this.get(collection, id)) throw new DocumentNotFoundError(collection, id);
     const { draft } = this.#draft(collection, id);
-    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), this.inSiteFormat(operations), isCounter);
+    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), operations, isCounter);
     return this.#written(collection, id);
   }
 

@@ -1,5 +1,4 @@
 /** What the requests of one run leave for its commit, besides their writes. */
-import { type Backfilling, withoutBackfills } from '../crdt/backfill.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import type { Errand } from '../transaction.ts';
 
@@ -11,9 +10,6 @@ export class RunNotes {
   undoes: string | undefined;
   /** @see Delta.asAdmin */
   asAdmin: true | undefined;
-  /** M42. Whether the run must keep its backfills, or has left out some that have a source. */
-  backfills: 'required' | 'skipped' | undefined;
-  protected takesBackfills = false;
 
   atEnd(work: () => Steps<void>): void {
     this.#ends ??= [];
@@ -40,21 +36,6 @@ export class RunNotes {
 
   noteAdmin(): void {
     this.asAdmin = true;
-  }
-
-  requireBackfills(): void {
-    this.backfills = 'required';
-  }
-
-  tryBackfills(): boolean {
-    if (!this.takesBackfills) this.backfills ??= 'skipped';
-    return this.takesBackfills;
-  }
-
-  protected inSiteFormat<Operation extends Backfilling>(operations: readonly Operation[]): readonly Operation[] {
-    if (this.takesBackfills || this.backfills === 'required') return operations;
-    if (operations.some(({ backfill }) => backfill && backfill.kind !== 'fill')) this.backfills = 'skipped';
-    return withoutBackfills(operations);
   }
 
   protected checks(): Steps<void> | undefined {

@@ -3,31 +3,20 @@
  * docs/internals/protocol.md, C2 and C8 to C10.
  */
 import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
-import { isCounterCondition } from '../crdt/counter-conditions.ts';
 import type { Condition } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
-import { erasuresCollection } from '../erasure/tombstones.ts';
-import { historyFormat, minimumFormat, orderedFormat } from '../log/formats.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Link, LinkWatcher } from '../sync/link.ts';
-import type { SiteFormat } from '../sync/site-format.ts';
 import { DocumentTurns } from './document-turns.ts';
 
 export interface SiteOrderOptions {
   readonly state: ReplicaState;
   readonly link: Pick<Link, 'kind' | 'problem' | 'watch'>;
-  readonly format: Pick<SiteFormat, 'askFor'>;
   readonly timers: Timers;
   readonly newOrigin: () => Origin;
-}
-
-function formatFor(conditions: readonly Condition[]): number {
-  if (conditions.some(isCounterCondition)) return minimumFormat;
-  // X1. Each transaction of an erasure has a condition on its record.
-  return conditions.some(({ collection }) => collection === erasuresCollection) ? historyFormat : orderedFormat;
 }
 
 export class SiteOrder implements StateWatcher, LinkWatcher {
@@ -62,13 +51,12 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
 
   /**
    * @returns undefined if a transaction with these conditions may be staged now; otherwise settles when to try again
-   * @throws {StoreUnavailableError} the replica is cut off, or the site cannot get the format
+   * @throws {StoreUnavailableError} the replica is cut off
    */
   waitToStage(conditions: readonly Condition[]): Promise<void> | undefined {
     this.checkAttached();
-    const format = formatFor(conditions);
     // Behind the commits that are held: they would wait for ever if something were always undecided.
-    return this.#options.format.askFor(format) ?? this.#held?.released ?? this.#turns.wait(conditions, this.origin);
+    return this.#held?.released ?? this.#turns.wait(conditions, this.origin);
   }
 
   /** @throws {StoreUnavailableError} */

@@ -16,7 +16,6 @@ import { pause, type Timers } from '../environment/timers.ts';
 import { atOnce, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import type { StagedTransaction } from '../history/staged.ts';
-import { backfillFormat, orderedFormat } from '../log/formats.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
 import { nameOf } from '../names/event-id.ts';
@@ -24,7 +23,6 @@ import { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
-import type { SiteFormat } from '../sync/site-format.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
 import { ClientSight } from './client-sight.ts';
 import type { Attempt, Commit, Prepared, Ran, Sent } from './commit.ts';
@@ -53,7 +51,6 @@ export interface TransactionsOptions extends WritingSite {
   readonly lastNumber: number;
   readonly idempotent: IdempotentRequests;
   readonly order: SiteOrder;
-  readonly format: Pick<SiteFormat, 'isOrdered' | 'has' | 'askFor' | 'tryFor' | 'askForEarlier'>;
   readonly timers: Timers;
   readonly turns: Turns;
   /** The most documents that a commit checks and encodes without a pause. */
@@ -71,7 +68,7 @@ export class Transactions {
   constructor(options: TransactionsOptions) {
     this.#options = options;
     this.#line = new CommitLine(options.turns);
-    this.#logged = new LoggedState(options.state, options.format);
+    this.#logged = new LoggedState(options.state);
   }
 
   /** @param claim of a request with an idempotency key */
@@ -91,11 +88,7 @@ export class Transactions {
 
   /** P89. Begins a transaction, or returns the results of the one that counts for the key. */
   async beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed> {
-    const { idempotent, format } = this.#options;
-    // V50. A restored site gets keys by itself only after a minute. The commit would ask for this format anyway.
-    const askForKeys = () => (earlier && !idempotent.hasKeys ? format.tryFor(orderedFormat) : undefined);
-    for (let asked = askForKeys(); asked !== undefined; asked = askForKeys()) await asked;
-    const claimed = await idempotent.claim(key);
+    const claimed = await this.#options.idempotent.claim(key);
     return 'release' in claimed ? this.begin(earlier, claimed) : this.#replay(claimed);
   }
 
@@ -204,12 +197,9 @@ export class Transactions {
    * @returns undefined if something that the transaction saw was taken back or decided meanwhile
    */
   *#tryToPrepare(commit: Commit): Steps<Attempt> {
-    const { state, queue, order, format } = this.#options;
+    const { state, queue, order } = this.#options;
     queue.checkOpen();
-    const waited =
-      (commit.conditions && order.waitToStage(commit.conditions)) ??
-      (commit.transaction.earlier && format.askForEarlier()) ??
-      this.#waitForIndex(commit);
+    const waited = (commit.conditions && order.waitToStage(commit.conditions)) ?? this.#waitForIndex(commit);
     if (waited) return waited;
     const [{ prefix }, { withdrawnCount }, number] = [state, queue, this.#nextNumber()];
     const { version } = state.undecided;
@@ -226,14 +216,6 @@ export class Transactions {
     } finally {
       steps.return(undefined);
     }
-  }
-
-  /** M42. Undefined if the run may be committed. Otherwise it runs again. */
-  #waitForBackfills({ backfills }: PrivateView): Promise<void> | undefined {
-    const { format } = this.#options;
-    if (backfills === undefined) return undefined;
-    if (backfills === 'required') return format.askFor(backfillFormat);
-    return format.has(backfillFormat) ? Promise.resolve() : format.tryFor(backfillFormat);
   }
 
   /** C25. Undefined if the commit lacks no index. */
@@ -280,7 +262,6 @@ export class Transactions {
       const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
       const waited =
         (commit.conditions && order.waitToStage(commit.conditions)) ??
-        this.#waitForBackfills(view) ??
         (isInDoubt ? order.waitForDecisions() : undefined);
       if (waited || view.errand) return waited ?? view.errand;
       prepared = { view, again, staged };
@@ -302,16 +283,13 @@ export class Transactions {
 
   /** @returns undefined if the transaction has no effect @throws {PayloadTooLargeError} */
   *#staged(commit: Sent, { view, results, origin, context, head }: Ran): Steps<StagedTransaction | undefined> {
-    const { idempotent, format } = this.#options;
-    const { transaction, principal, conditions } = commit;
+    const { transaction, principal: author, subject, conditions } = commit;
     const { claim } = transaction;
     const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
     const writing = writesOf(this.#options, view, transaction.earlier, idempotency);
     const { operations, observed } = this.#isLarge(view) ? yield* writing : atOnce(writing);
     // A key is recorded even if nothing was written: a later repetition must not write either.
     if (operations.length === 0 && idempotency === undefined) return undefined;
-    const author = idempotent.hasKeys ? principal : undefined;
-    const subject = commit.subject !== undefined && format.isOrdered ? commit.subject : undefined;
     const { number, time, earlier } = view;
     const delta = {
       origin,

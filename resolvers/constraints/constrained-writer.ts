@@ -105,8 +105,6 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Wh
   },
 
   noteAdmin: () => writer.noteAdmin(),
-  requireBackfills: () => writer.requireBackfills(),
-  tryBackfills: () => writer.tryBackfills(),
   time: writer.time,
   isEarlier: writer.isEarlier,
   sight: writer.sight,

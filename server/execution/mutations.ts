@@ -4,7 +4,7 @@ import { authorOf } from '../../access/author.ts';
 import { erasedError } from '../../access/erasure.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { replayedTransaction } from '../../access/replayed-transaction.ts';
-import { tokenFor } from '../../access/token-tags.ts';
+import { taggedFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
@@ -235,8 +235,8 @@ export class Mutations {
     request: OperationRequest,
     warnings: Warnings | undefined,
   ): Result | Promise<Result> {
-    const { rightsOf, replica, definitions } = this.#options;
-    const shown = tokenFor(rightsOf(request.principal), token, replica.siteFormat);
+    const { rightsOf, definitions } = this.#options;
+    const shown = taggedFor(rightsOf(request.principal), token);
     let causality: Causality = write === undefined ? { token: shown } : { token: shown, write };
     if (definitions.history && write && made) causality = { token: shown, write, transaction: eventIdOf(made) };
     if (replay !== undefined) return this.#replay(replay, causality, operation, request);

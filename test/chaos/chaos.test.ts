@@ -11,7 +11,7 @@ it('keeps every answered write, every counter and every live query through half 
   expect(report.lost.size).toBe(0);
   expect(report.faults.size).toBeGreaterThan(0);
   expect(report.outcomes.answered).toBeGreaterThan(0);
-  expect(report.desks?.tickets).toBeGreaterThan(0);
+  expect(report.desks.tickets).toBeGreaterThan(0);
   expect(report.edits).toBeGreaterThan(0);
   expect(report.webhook?.events).toBeGreaterThan(0);
   expect(report.events).toBeGreaterThan(0);

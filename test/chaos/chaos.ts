@@ -3,7 +3,6 @@
  * decides the faults and their order, but not the exact times.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formerReads } from '../replica/former-version.ts';
 import { Random } from '../simulation/random.ts';
 import { Bank, isBankThere, openBank, type Write } from './bank.ts';
 import { ChaosBucket } from './bucket.ts';
@@ -12,7 +11,6 @@ import { Desks, type DesksReport, sharedBadges } from './desks.ts';
 import { Editors } from './editors.ts';
 import { bucketFaults, type Fault, faults } from './faults.ts';
 import { Receiver, type ReceiverReport } from './receiver.ts';
-import { Rollout } from './rollout.ts';
 import { type ReplicaProcess, Site } from './site.ts';
 import { Subscriber, watched } from './subscriber.ts';
 
@@ -23,11 +21,6 @@ export interface ChaosOptions {
   readonly print: (line: string) => void;
   /** Parts of names, separated by commas: only faults with one of them in their name occur. */
   readonly only?: string | undefined;
-  /**
-   * Whether the replicas change to a version with another format half-way, one by one. Before that, a restart may be
-   * of either version.
-   */
-  readonly formats?: boolean | undefined;
   /** Whether the snapshots are in a bucket, which fails too. */
   readonly bucket?: boolean | undefined;
 }
@@ -38,11 +31,10 @@ export interface Report {
   /** How often each fault occurred. */
   readonly faults: ReadonlyMap<string, number>;
   readonly outcomes: Readonly<Record<NonNullable<Write['outcome']>, number>>;
-  /** Undefined with `formats`. */
-  readonly desks: DesksReport | undefined;
+  readonly desks: DesksReport;
   /** The number of writes that were made earlier. */
-  readonly edits: number | undefined;
-  readonly webhook: ReceiverReport | undefined;
+  readonly edits: number;
+  readonly webhook: ReceiverReport;
   readonly events: number;
   readonly resumed: number;
   /** The number of different logs after the faults. `generations` counts snapshots likewise. */
@@ -58,7 +50,7 @@ export interface Report {
 const patienceMilliseconds = 60_000;
 
 export async function runChaos(options: ChaosOptions): Promise<Report> {
-  const { seed, minutes, print, only, formats = false } = options;
+  const { seed, minutes, print, only } = options;
   const random = new Random(seed);
   const begun = performance.now();
   const now = () => performance.now() - begun;
@@ -74,7 +66,7 @@ export async function runChaos(options: ChaosOptions): Promise<Report> {
 
   await using receiver = await Receiver.open(seed);
   await using bucket = options.bucket ? await ChaosBucket.open() : undefined;
-  await using site = await Site.open(receiver.environment, { reads: formats ? formerReads : undefined, bucket });
+  await using site = await Site.open(receiver.environment, { bucket });
   const [first] = site.replicas;
   if (first === undefined) throw new Error('a site has replicas');
   await check(site, problems, 'the start');
@@ -82,9 +74,8 @@ export async function runChaos(options: ChaosOptions): Promise<Report> {
   await check(site, problems, 'the first write');
   const subscribers = site.replicas.flatMap((replica) => watched.map((what) => new Subscriber(replica, what)));
   const bank = new Bank(site.replicas, seed, now);
-  const desks = formats ? undefined : new Desks(site.replicas, seed, now);
-  const editors = formats ? undefined : new Editors(site.replicas, seed);
-  const rollout = formats ? new Rollout(site, random, report) : undefined;
+  const desks = new Desks(site.replicas, seed, now);
+  const editors = new Editors(site.replicas, seed);
   let bag: Fault[] = [];
   const draw = (fits: (fault: Fault) => boolean): Fault | undefined => {
     if (bag.length === 0) bag = [...chosen];
@@ -98,7 +89,6 @@ export async function runChaos(options: ChaosOptions): Promise<Report> {
   const started = now();
   while (now() - started < minutes * 60_000 && problems.length === 0) {
     await sleep(random.within([200, 1_500]));
-    if (rollout !== undefined) problems.push(...(await rollout.step(now() - started > minutes * 30_000)));
     const fault = draw(() => true);
     const other =
       fault !== undefined && random.chance(0.3) ? draw(({ strikes }) => strikes !== fault.strikes) : undefined;
@@ -123,9 +113,8 @@ export async function runChaos(options: ChaosOptions): Promise<Report> {
     logs.add(log);
     generations.add(generation);
   }
-  await Promise.all([bank.close(), desks?.close(), editors?.close()]);
+  await Promise.all([bank.close(), desks.close(), editors.close()]);
   report(`${bank.writes.length} writes; all faults are over`);
-  if (rollout !== undefined) problems.push(...(await rollout.end()));
   await check(site, problems, 'the end');
   // This writes all evicted documents, so that they show again.
   await openBank(first);
@@ -142,10 +131,10 @@ export async function runChaos(options: ChaosOptions): Promise<Report> {
   const [dump] = dumps;
   const account = dump === undefined ? undefined : audit(dump, bank.writes, losses);
   problems.push(...(account?.problems ?? []));
-  const tickets = await desks?.audit([fresh, ...site.replicas], losses, problems);
-  const edits = await editors?.audit(fresh, losses.length > 0, problems);
-  if (desks) await isSoon(async () => (await receiver.missing(fresh)).length === 0, patienceMilliseconds);
-  const webhook = desks && (await receiver.audit(fresh, losses.length > 0, problems));
+  const tickets = await desks.audit([fresh, ...site.replicas], losses, problems);
+  const edits = await editors.audit(fresh, losses.length > 0, problems);
+  await isSoon(async () => (await receiver.missing(fresh)).length === 0, patienceMilliseconds);
+  const webhook = await receiver.audit(fresh, losses.length > 0, problems);
   await Promise.all(subscribers.map((subscriber) => subscriber.close()));
   if (bucket && !(await isSoon(() => site.isAllInBucket(), patienceMilliseconds)))
     problems.push(`the bucket does not take over from Redis: ${JSON.stringify(await site.stored())}`);

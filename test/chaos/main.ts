@@ -1,7 +1,7 @@
 /**
  * `npm run test:chaos -- --seed 7 --minutes 10` prints each fault as it begins, and then the outcomes of all writes.
- * `--only 'paused,wiped'` allows only faults with one of these words in their names. `--formats` runs two versions of
- * Tideline, of which one has another format. `--bucket` keeps the snapshots in a bucket, which fails too.
+ * `--only 'paused,wiped'` allows only faults with one of these words in their names.
+ * `--bucket` keeps the snapshots in a bucket, which fails too.
  * `--sites` runs a hub and two spokes instead of one site.
  */
 import { parseArgs } from 'node:util';
@@ -13,7 +13,6 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string', default: '10' },
     only: { type: 'string' },
-    formats: { type: 'boolean', default: false },
     bucket: { type: 'boolean', default: false },
     sites: { type: 'boolean', default: false },
   },
@@ -24,12 +23,8 @@ if (!Number.isSafeInteger(seed) || seed < 1 || !(minutes > 0)) {
   console.error('--seed is a whole number of 1 and more, and --minutes one above 0');
   process.exit(2);
 }
-if (values.formats && values.bucket) {
-  console.error('--bucket needs the newest format: leave out --formats');
-  process.exit(2);
-}
-if (values.sites && (values.formats || values.bucket)) {
-  console.error('--sites runs alone: leave out --formats and --bucket');
+if (values.sites && values.bucket) {
+  console.error('--sites runs alone: leave out --bucket');
   process.exit(2);
 }
 const run = values.sites ? runSitesChaos : runOneSite;
@@ -45,17 +40,10 @@ async function runOneSite(options: ChaosOptions): Promise<readonly string[]> {
   for (const [name, count] of report.faults) console.log(`${String(count).padStart(5)} × ${name}`);
   const { answered, refused, unknown } = report.outcomes;
   console.log(`${answered} writes answered, ${refused} refused, ${unknown} unknown`);
-  if (report.desks !== undefined) {
-    const { tickets, undone, duplicates } = report.desks;
-    console.log(
-      `${tickets} tickets are numbered, ${undone} were undone by a lost log; ${duplicates} duplicates refused`,
-    );
-  }
-  if (report.edits !== undefined) console.log(`${report.edits} edits were sent with an older token`);
-  if (report.webhook !== undefined)
-    console.log(
-      `${report.webhook.events} events reached the webhook's receiver; ${report.webhook.repeated} came again`,
-    );
+  const { tickets, undone, duplicates } = report.desks;
+  console.log(`${tickets} tickets are numbered, ${undone} were undone by a lost log; ${duplicates} duplicates refused`);
+  console.log(`${report.edits} edits were sent with an older token`);
+  console.log(`${report.webhook.events} events reached the webhook's receiver; ${report.webhook.repeated} came again`);
   console.log(
     `${report.events} events of live queries; ${report.resumed} times a reader came back to what had changed`,
   );

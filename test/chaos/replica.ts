@@ -1,6 +1,6 @@
 /**
- * A replica process of a chaos run. It starts as by `npm start`, with two more variables in JSON: TIMING for shorter
- * waits, and READS for the formats that its version reads.
+ * A replica process of a chaos run. It starts as by `npm start`, with one more variable in JSON: TIMING for shorter
+ * waits.
  */
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { serve } from '../../server/process/server.ts';
@@ -12,7 +12,6 @@ const system = {
   // No document stays in memory that is in the table.
   heapBytes: 0,
   timing: JSON.parse(process.env.TIMING ?? '{}'),
-  reads: JSON.parse(process.env.READS ?? '[1,1]'),
 };
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
   process.on(event, (error: unknown) => {

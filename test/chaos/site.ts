@@ -3,7 +3,6 @@ import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type FormatRange, readableFormats } from '../../replica/log/formats.ts';
 import { bundled } from '../servers/bundled.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
@@ -53,8 +52,6 @@ interface Place {
 }
 
 interface SiteOptions {
-  /** The formats that the version of all replicas reads. */
-  readonly reads?: FormatRange | undefined;
   readonly bucket?: ChaosBucket | undefined;
   /** Of the replicas. */
   readonly names?: readonly string[];
@@ -67,8 +64,6 @@ export class ReplicaProcess implements AsyncDisposable {
   readonly #port: number;
   readonly #reached: { port: number };
   #child: Child | undefined;
-  /** The formats that the version of the next process reads. */
-  reads: FormatRange = readableFormats;
   /** Further settings, and the variables that the definitions name. */
   variables: Environment = {};
 
@@ -123,9 +118,7 @@ export class ReplicaProcess implements AsyncDisposable {
         LOG_LEVEL: 'info',
         SHUTDOWN_DELAY_SECONDS: '1',
         TIMING: JSON.stringify(timing),
-        READS: JSON.stringify(this.reads),
-        // The definitions need the newest format.
-        ...(this.reads === readableFormats && { COLLECTIONS: join(import.meta.dirname, 'collections.ts') }),
+        COLLECTIONS: join(import.meta.dirname, 'collections.ts'),
         ...this.variables,
       },
     });
@@ -216,13 +209,13 @@ export class Site implements AsyncDisposable {
   readonly #copy: string;
 
   static async open(given: Environment, options: SiteOptions): Promise<Site> {
-    const { reads = readableFormats, bucket, names = ['a', 'b', 'c'] } = options;
+    const { bucket, names = ['a', 'b', 'c'] } = options;
     const variables = { ...given, ...bucket?.environment };
     const redis = await startRedis();
     const folder = await mkdtemp(join(tmpdir(), 'tideline-chaos-'));
     const replicas: ReplicaProcess[] = [];
     for (const name of names) replicas.push(await ReplicaProcess.open(name, join(folder, name), redis));
-    for (const replica of replicas) [replica.variables, replica.reads] = [variables, reads];
+    for (const replica of replicas) replica.variables = variables;
     await Promise.all(replicas.map((replica) => replica.start()));
     return new Site(redis, replicas, folder, bucket);
   }
@@ -263,14 +256,11 @@ export class Site implements AsyncDisposable {
     readonly log: string | null;
     readonly generation: string | null;
     readonly entries: number;
-    /** The format of the site. */
-    readonly format: string;
   }> {
     const { client } = this.redis;
     const log = await client.hget('{tideline}:log', 'id');
     const generation = await client.hget('{tideline}:snapshot', 'generation');
-    const format = (await client.hget('{tideline}:log', 'format')) ?? '1';
-    return { log, generation, format, entries: log === null ? 0 : await client.xlen(`{tideline}:log:${log}`) };
+    return { log, generation, entries: log === null ? 0 : await client.xlen(`{tideline}:log:${log}`) };
   }
 
   /** N1, N3. Whether the bucket has a copy of the manifest in Redis, and Redis has no chunk. */
@@ -285,7 +275,6 @@ export class Site implements AsyncDisposable {
   async freshReplica(): Promise<ReplicaProcess> {
     const fresh = await ReplicaProcess.open('fresh', await mkdtemp(join(this.#folder, 'fresh-')), this.redis);
     fresh.variables = this.replicas[0]?.variables ?? {};
-    for (const { reads } of this.replicas) fresh.reads = reads;
     await fresh.start();
     return fresh;
   }

@@ -127,7 +127,7 @@ it('N3: a recovered site has its documents, rules, files, keys and cursors, at t
   const reaches = Date.parse(/Recovered 5 documents, with all writes up to (.+)/.exec(stdout)?.[1] ?? '');
   expect(reaches).toBeGreaterThanOrEqual(writtenAt);
   expect(reaches).toBeLessThanOrEqual(lostAt);
-  expect(await redis.client.hget('{whole}:log', 'format')).toBe('3');
+  expect(await redis.client.hget('{whole}:log', 'format')).toBe('6');
   const [a, b] = [await openSite(definitions, settings, { timing }), await openSite(definitions, settings, { timing })];
   expect((await visit(a)).errors).toEqual([]);
   expect(await a.run('{ ticket(id: "t1") { views } }', { ...admin, 'causality-token': token })).toEqual({

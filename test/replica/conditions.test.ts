@@ -41,27 +41,12 @@ async function folderFormat(path: string): Promise<unknown> {
 }
 
 describe('an embedded site', () => {
-  it('C7: keeps the format of its folder until the first conditional write', async () => {
+  it('C7: notes its format in its folder, so that a version that does not read it refuses the folder', async () => {
     const folder = await newPath();
-    const formats: unknown[] = [];
-    for (const request of [
-      ((writer) => writer.upsert('cars', 'vw', {}, 'MERGE', () => false)) satisfies Request<RequestResult>,
-      numbering('t'),
-    ]) {
-      const store = await open({ folder });
-      await send(store.replica, request);
-      formats.push(store.replica.siteFormat);
-      await store.close();
-      formats.push(await folderFormat(folder));
-    }
+    const store = await open({ folder });
+    await store.close();
 
-    expect(formats).toEqual([2, 2, 3, 3]);
-  });
-
-  it('C6: begins in format 3 if its creator wants that', async () => {
-    await using store = await open({ folder: await newPath(), wantedFormat: 3 });
-
-    expect(store.replica.siteFormat).toBe(3);
+    expect([store.replica.siteFormat, await folderFormat(folder)]).toEqual([6, 6]);
   });
 
   it('C1: takes a large transaction, beside small ones at the same sequence', async () => {
@@ -78,7 +63,7 @@ describe('an embedded site', () => {
     expect(shownAt(replica)).toEqual({ last: count + 2, problem: undefined });
   });
 
-  it('C6, C7: takes its format, numbers and values along into Redis', async () => {
+  it('C7: takes its format, numbers and values along into Redis', async () => {
     const folder = await newPath();
     await using redis = await startRedis();
     const embedded = await open({ folder });
@@ -86,19 +71,19 @@ describe('an embedded site', () => {
     await embedded.close();
 
     const moved = await open({ folder, redisUrl: redis.url });
-    await expect.poll(() => moved.replica.siteFormat, { timeout: 20_000 }).toBe(3);
+    await expect.poll(() => moved.replica.siteFormat, { timeout: 20_000 }).toBe(6);
     await moved.close();
     await using other = await open({ redisUrl: redis.url, name: 'b' });
     await send(other.replica, numbering('t2'));
 
     await expect(send(other.replica, coding('t2', 'x'))).rejects.toThrow(CodeTakenError);
-    expect([shownAt(other.replica), await folderFormat(folder)]).toEqual([{ last: 2, problem: undefined }, 2]);
+    expect([shownAt(other.replica), await folderFormat(folder)]).toEqual([{ last: 2, problem: undefined }, 5]);
   });
 });
 
 it('C9: two replicas on Redis give twenty writers every number once', async () => {
   await using redis = await startRedis();
-  await using a = await open({ redisUrl: redis.url, name: 'a', wantedFormat: 3 });
+  await using a = await open({ redisUrl: redis.url, name: 'a' });
   await using b = await open({ redisUrl: redis.url, name: 'b' });
   const writer = async (index: number) => {
     for (const round of [1, 2, 3]) await send((index % 2 ? a : b).replica, numbering(`t${index}.${round}`));

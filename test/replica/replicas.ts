@@ -11,7 +11,7 @@ import type { Random } from '../../replica/environment/random.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { inProcessGossip } from '../../replica/gossip/in-process.ts';
 import { openDataFolder } from '../../replica/lmdb/folder.ts';
-import { type FormatRange, firstFormat, readableFormats } from '../../replica/log/formats.ts';
+import { type FormatRange, readableFormats } from '../../replica/log/formats.ts';
 import type { ReplicaTiming } from '../../replica/options.ts';
 import type { ImpliedValues } from '../../replica/query/implied-values.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
@@ -22,7 +22,6 @@ import { openReplica } from '../../replica/running/running-replica.ts';
 import { turns } from '../../replica/store/machine.ts';
 import { memoryTables } from '../../replica/table/memory.ts';
 import { jsonFromValue, objectFromJson } from '../../replica/values/json.ts';
-import { formerGossip, formerLog } from './former-version.ts';
 
 export const timers: Timers = {
   now: () => Date.now(),
@@ -126,10 +125,7 @@ export async function openOnRedis({
     path === undefined ? undefined : await openDataFolder({ turns, path, kind: 'REPLICA', namespace: 'test' });
   const site = openRedisSite({ url, namespace: 'test', logger: quiet });
   const timing = { heartbeatMilliseconds: 100, retryMilliseconds: [50, 200], ...more } as const;
-  const { snapshots } = site;
-  const isFormer = reads[1] === firstFormat;
-  const log = isFormer ? formerLog(site.log) : site.log;
-  const gossip = isFormer ? formerGossip(site.gossip) : site.gossip;
+  const { log, snapshots, gossip } = site;
   const journal = folder?.journal;
   const replica = openReplica({
     name,

@@ -101,7 +101,6 @@ export async function openApi(
     id: () => replica.id,
     blobs: await openFolderBlobs(join(folder.path, 'blobs'), Date.now()),
     peers: () => [],
-    siteFormat: () => 2,
     lastWriteAt: () => undefined,
     timers,
     random: (bytes) => randomBytes(bytes),

@@ -1,5 +1,4 @@
 import { logLimits } from '../../common/limits/log.ts';
-import { keyedFormat } from '../../replica/log/formats.ts';
 import { newLogId } from '../../replica/log/ids.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import { random } from '../../replica/store/machine.ts';
@@ -14,7 +13,7 @@ export async function startRedisWithLog(options?: RedisServerOptions): Promise<R
   const redis = await startRedis(options);
   const site = openRedisSite({ url: redis.url, namespace: 'tideline', logger: quiet });
   await connected(site.log);
-  await site.log.create(newLogId(random), logLimits.newLogKeepMilliseconds, keyedFormat);
+  await site.log.create(newLogId(random), logLimits.newLogKeepMilliseconds);
   await site.close();
   return redis;
 }

@@ -148,7 +148,6 @@ class Site {
       channel: () => this.#channelOf(place, running),
       blobs,
       peers: () => replica.status.peers.map(({ id }) => id),
-      siteFormat: () => replica.status.format,
       lastWriteAt: () => replica.status.lastWriteAtMilliseconds,
       timers,
       random: (bytes) => this.world.random.bytes(bytes),

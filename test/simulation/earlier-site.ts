@@ -48,7 +48,7 @@ export const earlierOf = ({ basedOn, writtenAt, client, isDefaultClient = false 
 export async function siteWith(issue: object, options: Partial<SiteOptions> = {}) {
   const site = await simulate({ seed: 1, ...options });
   const { world, a, pass, settle } = site;
-  await pass((logLimits.wantedFormatHeartbeats + 1) * logLimits.heartbeatMilliseconds);
+  await pass((logLimits.listeningHeartbeats + 1) * logLimits.heartbeatMilliseconds);
   /** An ordinary write, some time after the last one. */
   const write = async (at: SimulatedReplica, ...requests: readonly Request[]) => {
     await pass(10);

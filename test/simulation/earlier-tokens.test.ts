@@ -1,8 +1,6 @@
-/** Writes that were made earlier, where replicas lag, restart, are cut off, lose their log or run another version. */
+/** Writes that were made earlier, where replicas lag, restart, are cut off or lose their log. */
 import { describe, expect, it } from 'vitest';
-import { orderedFormat } from '../../replica/log/formats.ts';
 import { decodeToken, encodeToken, type Token } from '../../replica/names/causality-token.ts';
-import { newReads } from '../replica/former-version.ts';
 import { ann, merging, removing, setting, siteWith, unsetting } from './earlier-site.ts';
 import { emptyServer } from './server.ts';
 import { evicting, fresh, type SimulatedReplica, upserting } from './site.ts';
@@ -10,9 +8,8 @@ import type { World } from './world.ts';
 
 const changed = (token: string, change: Partial<Token>) => encodeToken({ ...decodeToken(token, 'token'), ...change });
 
-async function restart(world: World, one: SimulatedReplica, reads = one.machine.reads): Promise<void> {
+async function restart(world: World, one: SimulatedReplica): Promise<void> {
   await world.until(world.stop(one.machine));
-  one.machine.reads = reads;
   one.start();
   await world.run(() => one.machine.serving?.replica.status.connected === true, 20_000);
 }
@@ -151,50 +148,19 @@ it('W1: a token that is older than the snapshot of its replica still removes wha
   expect(await outcome()).toEqual([{ text: 'Bob' }, []]);
 });
 
-describe('a site at format 2', () => {
-  it('M36: gets format 3 with the first earlier write', async () => {
-    const { a, world, goOffline, arrive } = await siteWith({ title: 'new' });
-    expect(world.server.redis.format).toBe(2);
+it('M36: takes an earlier write at a replica that is cut off, and keeps it through a crash', async () => {
+  const { a, b, world, write, goOffline, arrive, outcome } = await siteWith({ title: 'new' });
+  const offline = await goOffline();
+  await a.cutOff();
+  await write(b, setting('title', 'Bob'));
 
-    await arrive(a, await goOffline(), setting('title', 'Ann'));
+  await arrive(a, offline, setting('title', 'one'));
+  await arrive(a, offline, setting('title', 'two'));
+  expect(a.read('issues', 'i')).toEqual({ title: 'two' });
+  a.crash();
+  a.mend();
+  a.start();
+  await world.run(() => a.machine.serving?.replica.status.connected === true, 20_000);
 
-    expect(world.server.redis.format).toBe(orderedFormat);
-  });
-
-  it('M36: takes an earlier write at a replica that is cut off, and keeps it through a crash', async () => {
-    const { a, b, world, write, goOffline, arrive, outcome } = await siteWith({ title: 'new' });
-    const offline = await goOffline();
-    await a.cutOff();
-    await write(b, setting('title', 'Bob'));
-
-    await arrive(a, offline, setting('title', 'one'));
-    await arrive(a, offline, setting('title', 'two'));
-    expect([a.read('issues', 'i'), world.server.redis.format]).toEqual([{ title: 'two' }, 2]);
-    a.crash();
-    a.mend();
-    a.start();
-    await world.run(() => a.machine.serving?.replica.status.connected === true, 20_000);
-
-    expect([await outcome(), world.server.redis.format]).toEqual([[{ title: 'Bob' }, ['two']], orderedFormat]);
-  });
-
-  it('M36: refuses an earlier write for now while a replica of the former version runs, cut off or not', async () => {
-    const { a, b, world, pass, write, goOffline, arrive, outcome } = await siteWith({ title: 'new' });
-    await restart(world, b, newReads);
-    await pass(5_000);
-    const offline = await goOffline();
-    const refusal = { code: 'STORE_UNAVAILABLE', message: expect.stringContaining('upgrade all replicas') };
-
-    await expect(arrive(a, offline, setting('title', 'Ann'))).rejects.toMatchObject(refusal);
-    await a.cutOff();
-    await pass(120_000);
-    await expect(arrive(a, offline, setting('title', 'Ann'))).rejects.toMatchObject(refusal);
-    a.mend();
-    await write(b, setting('title', 'Bob'));
-    await restart(world, b, a.machine.reads);
-    await pass(5_000);
-    await arrive(a, offline, setting('title', 'Ann'));
-
-    expect(await outcome()).toEqual([{ title: 'Bob' }, ['Ann']]);
-  });
+  expect(await outcome()).toEqual([{ title: 'Bob' }, ['two']]);
 });

@@ -143,20 +143,6 @@ describe('a sink', () => {
     expect(idsOf(storedAt(a))).toEqual(['late']);
   });
 
-  it('O1: is registered once no replica of a former version runs', async () => {
-    const { a, b, world, pass } = await simulate({ seed: 15, reads: [1, 2] });
-    await world.until(world.stop(a.machine));
-    const c = await fresh(world);
-    const declared = c.replica.events.declare([mail]);
-    await pass(10_000);
-    expect(c.replica.events.sinks()).toEqual([]);
-
-    await world.until(world.stop(b.machine));
-    await world.until(declared);
-
-    expect([c.replica.events.sinks(), world.server.redis.format]).toEqual([['mail'], 3]);
-  });
-
   it('O1: misses no write of a replica that was cut off when it registered the sink', async () => {
     const { a, b, world, settle } = await siteWith(mail, { seed: 16 });
     await b.cutOff();

@@ -5,7 +5,7 @@ import { documentJson } from '../../replica/store/documents.ts';
 import { dayMilliseconds } from '../../replica/values/time-zones.ts';
 import { historySelection } from '../../replica/versions.ts';
 import { siteWith } from './sinks.ts';
-import { fresh, type SimulatedReplica, simulate, upserting } from './site.ts';
+import { fresh, type SimulatedReplica, upserting } from './site.ts';
 import type { World } from './world.ts';
 
 const month = historySelection({ days: 30, bytes: historyLimits.keptBytes });
@@ -20,24 +20,6 @@ async function daysLater(world: World, days: number): Promise<void> {
   for (const { clock } of world.machines) clock.jump(days * dayMilliseconds);
   await world.run(() => false, 181_000);
 }
-
-it('H1: begins once no replica of a former version runs, in site format 4', async () => {
-  const { a, b, world, pass } = await simulate({ seed: 1, reads: [1, 3] });
-  await world.until(world.stop(a.machine));
-  const c = await fresh(world);
-  const declared = c.replica.events.declare([month]);
-  await pass(10_000);
-  expect([c.replica.versions.status(), world.server.redis.format]).toEqual([undefined, 3]);
-
-  await world.until(world.stop(b.machine));
-  await world.until(declared);
-
-  expect([c.replica.versions.status()?.versions, world.server.redis.format, c.replica.events.sinks()]).toEqual([
-    0,
-    4,
-    [],
-  ]);
-});
 
 it('H2: stores little for small writes to a large document, and has each version at a new replica', async () => {
   const snapshots = { snapshotMinimumBytes: 1, chunkDocuments: 20, leaseMilliseconds: 500, newLogKeepMilliseconds: 0 };

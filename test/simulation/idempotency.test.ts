@@ -6,7 +6,6 @@ import { describe, expect, it } from 'vitest';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { Committed, IdempotencyKey } from '../../replica/replica.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
-import { formerReads, newReads } from '../replica/former-version.ts';
 import { type SimulatedReplica, simulate } from './site.ts';
 
 const noCounters = () => false;
@@ -108,25 +107,5 @@ describe('a request with an idempotency key', () => {
     await b.waitFor((await world.until(order(a))).token);
     const other = world.until(order(b, { ...key, fingerprint: '00000001' }));
     await expect(other).rejects.toMatchObject({ code: 'IDEMPOTENCY_MISMATCH' });
-  });
-
-  it('P89: is refused in a site whose format has no keys', async () => {
-    const { a, world } = await simulate({ seed: 5, reads: formerReads });
-    await a.upsert('cars', { _id: 'vw' });
-    await expect(world.until(order(a))).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
-  });
-
-  it('P89: is refused by a cut-off replica that has not seen a site with keys, so the former version continues', async () => {
-    const { a, b, world, settle } = await simulate({ seed: 6, reads: formerReads });
-    await a.upsert('cars', { _id: 'vw' });
-    await world.until(world.stop(a.machine));
-    a.machine.reads = newReads;
-    a.start();
-    await world.run(() => a.machine.serving?.replica.status.connected === true, 20_000);
-    await a.cutOff();
-    await expect(world.until(order(a))).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
-    a.mend();
-    await settle();
-    expect([world.server.redis.format, b.replica.status.problem]).toEqual([1, undefined]);
   });
 });

@@ -3,10 +3,9 @@ import { LogUnavailableError } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import { redisLimits } from '../../common/limits/redis.ts';
 import type { Gossip } from '../../replica/gossip/gossip.ts';
-import { type FormatRange, firstFormat } from '../../replica/log/formats.ts';
+import { baseFormat, type FormatRange, firstFormat } from '../../replica/log/formats.ts';
 import type { Log } from '../../replica/log/log.ts';
 import type { Snapshots } from '../../replica/log/snapshots.ts';
-import { asFormerChunk, formerGossip, formerLog } from '../replica/former-version.ts';
 import type { Connection } from './connection.ts';
 import type { SimulatedRedis } from './redis.ts';
 
@@ -32,7 +31,7 @@ export function logOver(connection: Pick<Connection, 'request' | 'watch'>): Log 
       return format;
     },
     head: () => saying(read((redis) => ({ answer: redis.head(), format: redis.format }))),
-    create: (log, keepMilliseconds = 0, begun = firstFormat) =>
+    create: (log, keepMilliseconds = 0, begun = baseFormat) =>
       write((redis) => redis.create(log, keepMilliseconds, begun)),
     append: async (batch, seen, secret) => {
       const appended = await write((redis) =>
@@ -105,22 +104,7 @@ async function ofEach(chunks: number, one: (index: number) => Promise<boolean>):
   return true;
 }
 
-const formerSnapshots = (snapshots: Snapshots): Snapshots => ({
-  ...snapshots,
-  readChunk: async (generation, index) => asFormerChunk(await snapshots.readChunk(generation, index)),
-});
-
-/**
- * @param reads the formats that the version reads. A version that reads only the first format does not
- *   decode newer entries.
- */
+/** @param reads the formats that the version reads */
 export function portsOver(connection: Connection, reads: FormatRange) {
-  const [log, snapshots, gossip] = [logOver(connection), snapshotsOver(connection), gossipOver(connection)];
-  const isFormer = reads[1] === firstFormat;
-  return {
-    reads,
-    log: isFormer ? formerLog(log) : log,
-    snapshots: isFormer ? formerSnapshots(snapshots) : snapshots,
-    gossip: isFormer ? formerGossip(gossip) : gossip,
-  };
+  return { reads, log: logOver(connection), snapshots: snapshotsOver(connection), gossip: gossipOver(connection) };
 }

@@ -8,7 +8,7 @@ import type { Head, LogId, Origin, Position } from '../../replica/crdt/version.t
 import { admit } from '../../replica/log/admission.ts';
 import { decodeEntry, encodeEntry, makeEntry, markAtStart } from '../../replica/log/entry.ts';
 import { checkSeen, decodeFollowing, type StoredEntry } from '../../replica/log/following.ts';
-import { firstFormat } from '../../replica/log/formats.ts';
+import { baseFormat, firstFormat } from '../../replica/log/formats.ts';
 import type { Batch, LogEntry, OriginClaim } from '../../replica/log/log.ts';
 import type { LogBeginning, Manifest } from '../../replica/log/snapshots.ts';
 import { emptySnapshots, SimulatedSnapshots, type SnapshotContents } from './redis-snapshots.ts';
@@ -80,7 +80,7 @@ export class SimulatedRedis {
     return this.#head;
   }
 
-  create(log: LogId, keepMilliseconds: number, format = firstFormat): Head {
+  create(log: LogId, keepMilliseconds: number, format = baseFormat): Head {
     if (this.#head) return this.#head;
     this.#checkRoom();
     this.snapshots.beginLog(keepMilliseconds);

@@ -98,7 +98,6 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
     await world.run(() => world.machines.every(({ serving }) => serving), 10_000);
     faults.begin(kind.interval);
   }
-  // The other schedules keep their site in format 2.
   const office = seed % 5 === 0 ? new TicketOffice(world) : undefined;
   const editors = seed % 3 === 0 ? new OfflineEditors(world) : undefined;
   const work = new Work(world, random.pick([40, 80, 160]), office, editors);

@@ -64,7 +64,7 @@ describe('a replica before an entry that does not decode', () => {
     // The log now grew from another one: nobody can load it without a snapshot.
     world.rollBack(emptyServer);
     await settle();
-    // P90. The new head has the first format, in which this version writes no snapshots.
+    // The new head has the first format, in which this version writes no snapshots.
     await world.run(() => world.server.redis.format > firstFormat, 70_000);
     await b.cutOff();
     await a.upsert('cars', { _id: 'bmw' });

@@ -1,8 +1,9 @@
 /** All parts of a simulated site, and the methods by which schedules and tests act on it. */
 
-import { UnknownFormatError } from '../../common/errors.ts';
+import { ConfigurationError, UnknownFormatError } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
+import { baseFormat } from '../../replica/log/formats.ts';
 import type { ReplicaTiming } from '../../replica/options.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import { openReplica } from '../../replica/running/running-replica.ts';
@@ -328,7 +329,8 @@ export class World {
     const problem = error instanceof Error ? error.message : String(error);
     this.trace.add(machine.name, () => `cannot start: ${problem}`);
     const isTooOld = error instanceof UnknownFormatError && machine.reads[1] < this.server.redis.format;
-    if (isTooOld) machine.refusal = problem;
+    const isTooNew = error instanceof ConfigurationError && this.machines.some(({ reads }) => reads[1] < baseFormat);
+    if (isTooOld || isTooNew) machine.refusal = problem;
     else if (!machine.disk?.isFailing) this.violation(machine.name, `cannot start: ${problem}`);
     this.crash(machine);
     this.scheduler.after(restartMilliseconds, () => {

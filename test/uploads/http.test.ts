@@ -66,7 +66,6 @@ async function serviceOf(replica: Replica, blobs: Blobs) {
     channel: undefined,
     blobs,
     peers: () => [],
-    siteFormat: () => 2,
     lastWriteAt: () => undefined,
     timers,
     random: randomBytes,

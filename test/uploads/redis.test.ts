@@ -36,7 +36,6 @@ async function start(redis: RedisServer, id: string, peers: readonly string[], b
     channel: () => channel,
     blobs,
     peers: () => peers,
-    siteFormat: () => 2,
     lastWriteAt: () => undefined,
     timers,
     random: randomBytes,

@@ -12,7 +12,6 @@ it('gives no URL, takes no upload and tells no state before it has started', asy
     channel: undefined,
     blobs: store.blobs,
     peers: () => [],
-    siteFormat: () => 2,
     lastWriteAt: () => undefined,
     timers,
     random: randomBytes,

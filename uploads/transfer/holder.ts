@@ -6,7 +6,6 @@
  *      will be repeated.
  */
 import { transferLimits } from '../../common/limits/transfers.ts';
-import { firstFormat } from '../../replica/log/formats.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { type ChunkRequest, checksumBytes, chunkHeadBytes, encodeMessage, type Holding } from './messages.ts';
 import type { TransferContext } from './ports.ts';
@@ -34,17 +33,12 @@ export class Holder {
 
   serve(to: string, { sha256, offset, length }: ChunkRequest): void {
     this.#enqueue(`${to} ${sha256} ${offset} ${length}`, async () => {
-      const { id: from, blobs, siteFormat, send, counters } = this.#options;
+      const { id: from, blobs, send, counters } = this.#options;
       const head = chunkHeadBytes(from);
       const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + transferLimits.transferChunkBytes + checksumBytes);
       const bytes = frame.subarray(head, head + length);
       if (await blobs.read(sha256, offset, bytes)) {
-        // T11. A site of format 1 may have replicas that would drop a chunk with a checksum.
-        const hasChecksum = siteFormat() > firstFormat;
-        const isSent = await send(
-          to,
-          encodeMessage({ kind: 'chunk', from, sha256, offset, bytes, hasChecksum }, frame),
-        );
+        const isSent = await send(to, encodeMessage({ kind: 'chunk', from, sha256, offset, bytes }, frame));
         // A message that could not be handed over may still be in transit: do not reuse its frame.
         if (isSent) this.#frames.push(frame);
         counters.bytesServed += length;

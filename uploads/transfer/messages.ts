@@ -12,7 +12,7 @@ export type Message =
   | { readonly kind: 'question'; readonly from: string; readonly contents: readonly Sha256[] }
   | { readonly kind: 'answer'; readonly from: string; readonly holdings: readonly Holding[] }
   | ({ readonly kind: 'request'; readonly from: string } & ChunkRequest)
-  | ({ readonly kind: 'chunk'; readonly from: string; readonly hasChecksum?: boolean } & Chunk);
+  | ({ readonly kind: 'chunk'; readonly from: string } & Chunk);
 
 /** A size of undefined means that the replica does not have the content. */
 export interface Holding {
@@ -33,7 +33,7 @@ export interface Chunk {
 }
 
 const format = 1;
-const kinds = { question: 1, answer: 2, request: 3, chunk: 4, checkedChunk: 5 } as const;
+const kinds = { question: 1, answer: 2, request: 3, chunk: 5 } as const;
 export const checksumBytes = 4;
 const hashBytes = 32;
 const notHere = 0xffff_ffff_ffff_ffffn;
@@ -46,8 +46,8 @@ export function chunkHeadBytes(from: string): number {
 
 /** @param into the buffer to write to; a chunk's bytes may already be at their offset in it */
 export function encodeMessage(message: Message, into?: Buffer): Uint8Array {
-  const hasChecksum = message.kind === 'chunk' && message.hasChecksum;
-  const head = Buffer.of(format, hasChecksum ? kinds.checkedChunk : kinds[message.kind], message.from.length);
+  const hasChecksum = message.kind === 'chunk';
+  const head = Buffer.of(format, kinds[message.kind], message.from.length);
   const parts = [head, Buffer.from(message.from, 'latin1'), ...contentOf(message)];
   const size = parts.reduce((sum, { length }) => sum + length, hasChecksum ? checksumBytes : 0);
   const frame = into?.subarray(0, size) ?? Buffer.allocUnsafe(size);
@@ -114,10 +114,8 @@ function readContent(kind: number, from: string, reader: ByteReader): Message {
       return { kind: 'request', from, ...request };
     }
     case kinds.chunk:
-      return { kind: 'chunk', from, ...readChunk(reader) };
-    case kinds.checkedChunk:
       reader.takeChecksum();
-      return { kind: 'chunk', from, ...readChunk(reader), hasChecksum: true };
+      return { kind: 'chunk', from, ...readChunk(reader) };
     default:
       throw new MalformedBytesError(`it is of kind ${kind}`);
   }

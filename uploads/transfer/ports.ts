@@ -14,8 +14,6 @@ export interface TransferOptions {
   readonly peers: () => readonly string[];
   /** When the site was last written to, in milliseconds since 1970; undefined if nobody knows. */
   readonly lastWriteAt: () => number | undefined;
-  /** P82. The format that all replicas of the site read. */
-  readonly siteFormat: () => number;
   readonly timers: Timers;
   /** Returns this many random bytes. */
   readonly random: (bytes: number) => Uint8Array;

@@ -8,7 +8,6 @@ import type { Origin } from '../../crdt/version.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { Turns } from '../../environment/turns.ts';
 import { batchOf, offeredIn } from '../../log/batch.ts';
-import { backfillFormat, orderedFormat, siteFormatFor } from '../../log/formats.ts';
 import type { Log } from '../../log/log.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import { asStored, type StoredDocument } from '../../query/stored-document.ts';
@@ -27,7 +26,7 @@ export interface OwnSite {
   readonly log: Log;
   readonly link: Link;
   readonly follower: Pick<Follower, 'offer' | 'catchUp'>;
-  readonly format: Pick<SiteFormat, 'askForOrder' | 'tryFor' | 'has'>;
+  readonly format: Pick<SiteFormat, 'written' | 'ensure'>;
   readonly waits: Pick<TokenWaits, 'until'>;
   readonly secret: string;
   readonly clock: HybridClock;
@@ -49,23 +48,16 @@ export interface HubSite extends OwnSite {
  */
 export async function appendDirectly(site: OwnSite, prefix: Prefix, deltas: readonly Delta[], isOverdue = false) {
   const { state, log, link, follower, format, secret, turns } = site;
-  for (let waited = format.askForOrder(); waited; waited = format.askForOrder()) await waited;
+  await format.ensure(prefix.head.log);
   const offers = deltas.map((delta) => ({ delta, isOverdue }));
-  const batch = await turns.inBackground(batchOf(prefix.head.log, offers, log.format));
-  const needed = Math.max(orderedFormat, siteFormatFor(deltas));
-  if (link.kind !== 'attached' || state.prefix !== prefix || log.format < needed)
+  const batch = await turns.inBackground(batchOf(prefix.head.log, offers, format.written));
+  if (link.kind !== 'attached' || state.prefix !== prefix)
     throw new LogUnavailableError('the log takes no writes now', true);
   for (const [entry, offered] of offeredIn(await log.append(batch, prefix.head, secret), offers))
     follower.offer(entry, offered);
   const hasAll = () => deltas.every(({ origin, number }) => number <= (prefix.origins.get(origin) ?? 0));
   if (!hasAll()) await follower.catchUp();
   return hasAll();
-}
-
-/** M42. Asks for the site format of backfills. @returns false if a replica does not read it */
-export async function takesBackfills({ format }: OwnSite): Promise<boolean> {
-  for (let waited = format.tryFor(backfillFormat); waited; waited = format.tryFor(backfillFormat)) await waited;
-  return format.has(backfillFormat);
 }
 
 /** The matches of a range in the log's state, in the order of their ids. Each list is read when it is asked for. */

@@ -4,7 +4,6 @@ import { MalformedBytesError, PayloadTooLargeError } from '../../../common/error
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
-import { withoutBackfills } from '../../crdt/backfill.ts';
 import { millisecondsOf, timeAt } from '../../crdt/clock.ts';
 import type { Delta, DocumentOperations, DotName } from '../../crdt/delta.ts';
 import { applyOperations, documentExists } from '../../crdt/document.ts';
@@ -41,8 +40,6 @@ export interface Intake {
   readonly collections: HubCollections | undefined;
   readonly horizons?: Horizons | undefined;
   readonly now: number;
-  /** M42. A replica of the hub does not read them. */
-  readonly skipsBackfills?: boolean;
 }
 
 const refusedBefore = 'the hub had refused it before its log went back';
@@ -65,11 +62,8 @@ export function* judged(intake: Intake, push: Message<'push'>): Steps<readonly D
 }
 
 /** Keeps only what a spoke may say. */
-function cleaned(delta: Delta, { spoke, now, skipsBackfills }: Intake): Delta {
-  const { origin, number, idempotency, author, subject, observed, undoes, asAdmin } = delta;
-  const operations = skipsBackfills
-    ? delta.operations.map((touched) => ({ ...touched, operations: withoutBackfills(touched.operations) }))
-    : delta.operations;
+function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
+  const { origin, number, operations, idempotency, author, subject, observed, undoes, asAdmin } = delta;
   if (!isOrigin(origin) || spokeOf(origin) !== spoke || delta.refresh || operations.length === 0)
     throw new MalformedBytesError(`the spoke ${spoke} sent what is no write of its own`);
   // S20

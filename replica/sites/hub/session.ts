@@ -4,12 +4,11 @@ import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { backfillFormat, siteFormatFor } from '../../log/formats.ts';
 import { spokeOf } from '../../names/spoke-names.ts';
 import type { SiteConnection, SiteSocket, Spoke, SpokeStatus } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Formers } from '../../state/prefix/recent-history.ts';
-import { appendDirectly, type HubSite, takesBackfills } from '../connection/site.ts';
+import { appendDirectly, type HubSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
 import { decodeMessage, kindOf, linkFormat, type Message } from '../messages.ts';
 import { Answering } from './answering.ts';
@@ -283,12 +282,7 @@ export class Session implements SiteConnection {
     if (push.deltas.length > pushTransactions) this.#wire.fail('the spoke sent more at once than a hub takes');
     const prefix = this.#prefix;
     const intake = { ...this.#writing, collections: this.#site.hubCollections(), now: timers.now() };
-    const judge = (skipsBackfills: boolean) =>
-      turns.inBackground(judged({ ...intake, horizons: this.#horizons, skipsBackfills }, push));
-    let deltas = await judge(false);
-    // The documents may change during the wait, so the writes are judged again.
-    if (siteFormatFor(deltas) >= backfillFormat && !this.#site.format.has(backfillFormat))
-      deltas = await judge(!(await takesBackfills(this.#site)));
+    const deltas = await turns.inBackground(judged({ ...intake, horizons: this.#horizons }, push));
     for (const { origin } of deltas) this.#origins.add(origin);
     if (this.#origins.size > origins) this.#wire.fail(`the spoke has more than ${origins} origins: give it a new name`);
     if (!(await turns.inBackground(this.#refusals.makeRoom(deltas))))

@@ -5,7 +5,6 @@ import { stampsInNode } from '../../crdt/document.ts';
 import type { Origin } from '../../crdt/version.ts';
 import { noOthers } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { minimumFormat } from '../../log/formats.ts';
 import { contextAfter, spokeOf } from '../../names/spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
@@ -76,8 +75,7 @@ export class Refreshes {
     atCursor,
   }: Change) {
     const prefix = this.#prefix;
-    const beginsVoiding = this.#site.format.has(minimumFormat) && !prefix.hub.settings.voidsSecondRuns;
-    const settings = beginsVoiding ? { ...changed, voidsSecondRuns: true } : changed;
+    const settings = prefix.hub.settings.voidsSecondRuns ? changed : { ...changed, voidsSecondRuns: true };
     const seen = this.#seenIn(given, lowered);
     const shards = atCursor ? await this.#site.turns.inBackground(changedShards(prefix, atCursor, seen)) : [];
     const documents = [...given, ...shards];

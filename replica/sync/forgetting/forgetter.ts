@@ -11,7 +11,6 @@ import type { Origin, Position } from '../../crdt/version.ts';
 import { ageOf } from '../../environment/timers.ts';
 import { tombstoneAt } from '../../erasure/tombstones.ts';
 import type { Forgetting, ForgettingReplica, ForgettingStatus } from '../../forgetting.ts';
-import { historyFormat } from '../../log/formats.ts';
 import type { IsErased, Journal } from '../../log/journal.ts';
 import type { Log } from '../../log/log.ts';
 import { decodeToken } from '../../names/causality-token.ts';
@@ -23,7 +22,6 @@ import { forgettingCollection, positionOfRequest, type RecordId, recordIn, reque
 import type { Heartbeat } from '../heartbeat.ts';
 import type { Link } from '../link.ts';
 import { nameOf, type Peers } from '../peers.ts';
-import type { SiteFormat } from '../site-format.ts';
 import { GivenUp } from '../snapshots/renewing.ts';
 import type { SnapshotWriter } from '../snapshots/snapshot-writer.ts';
 import type { TableWriter } from '../table-writer.ts';
@@ -40,7 +38,6 @@ export interface ForgetterOptions extends RoundsOptions {
   readonly tables: Tables;
   readonly link: Link;
   readonly peers: Peers;
-  readonly format: SiteFormat;
   readonly scrubbing: Scrubbing;
   readonly tableWriter: TableWriter;
   /** Undefined in an embedded site. */
@@ -69,13 +66,8 @@ export class Forgetter implements Forgetting {
   }
 
   async request(): Promise<number> {
-    const { format, state } = this.#options;
-    for (;;) {
-      if (!this.#isAttached) throw new StoreUnavailableError(cutOff);
-      const asked = format.askFor(historyFormat);
-      if (asked === undefined) break;
-      await asked;
-    }
+    const { state } = this.#options;
+    if (!this.#isAttached) throw new StoreUnavailableError(cutOff);
     // X29. The padding ends a node of the stream. A value that stays the same might not be written.
     const padding = `${state.prefix.head.position}`.padEnd(forgettingLimits.paddingBytes);
     const token = await this.#write('requests', { padding });
@@ -114,7 +106,6 @@ export class Forgetter implements Forgetting {
 
   beat(): void {
     if (this.#isAttached) this.#followed.add(this.#options.state.prefix.head.log);
-    if (this.#options.log.format < historyFormat) return;
     this.#own.beat(() => this.#ownRound());
     this.#site.beat(() => this.#siteRound());
   }
@@ -134,7 +125,7 @@ export class Forgetter implements Forgetting {
   }
 
   get #knowsPeers(): boolean {
-    return !this.#options.snapshotWriter || this.#options.peers.hasListened(logLimits.wantedFormatHeartbeats);
+    return !this.#options.snapshotWriter || this.#options.peers.hasListened(logLimits.listeningHeartbeats);
   }
 
   /** X33. Leaves out the replicas that count as retired. `since` is 0 until a replica is noted as missing. */

@@ -167,7 +167,7 @@ class Healing {
     const { log } = this.#begin;
     // A dependency that the current log lacks was overdue there, too: admit without it.
     const offers = deltas.map((delta) => ({ delta, isOverdue: true }));
-    const batch = atOnce(batchOf(log, offers, this.#parts.log.format));
+    const batch = atOnce(batchOf(log, offers));
     const { groups, numbers } = admit(batch.transactions, (origin) => this.#origins.get(origin) ?? 0);
     for (const [origin, number] of numbers) this.#origins.set(origin, number);
     const { entries, head } = entriesAfter(this.#head, batch.shared, groups);

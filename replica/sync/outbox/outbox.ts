@@ -14,12 +14,12 @@ import { atOnce, type Turns } from '../../environment/turns.ts';
 import type { WriteObserver } from '../../environment/write-observer.ts';
 import { isConditional, type StagedTransaction } from '../../history/staged.ts';
 import { batchOf, offeredIn } from '../../log/batch.ts';
-import { type FormatRange, siteFormatFor } from '../../log/formats.ts';
 import type { Journal } from '../../log/journal.ts';
 import type { Batch, Log } from '../../log/log.ts';
 import type { LogPlace, Shown } from '../../state/roles.ts';
 import type { Follower } from '../follower.ts';
 import type { Link, LinkKind, LinkWatcher } from '../link.ts';
+import type { SiteFormat } from '../site-format.ts';
 import type { Unsent } from './unsent.ts';
 import { isAnswered, type Waiting } from './waiting.ts';
 
@@ -35,8 +35,7 @@ export interface OutboxOptions {
   readonly retryMilliseconds: readonly [number, number];
   /** How long a transaction waits until the log has everything that it saw. */
   readonly contextMilliseconds: number;
-  /** The formats of a site that this version reads. */
-  readonly reads: FormatRange;
+  readonly format: Pick<SiteFormat, 'written' | 'ensure'>;
   readonly link: Link;
   readonly unsent: Unsent;
   /** The staged and the shown state, and this replica's place in the log. */
@@ -216,16 +215,13 @@ export class Outbox implements LinkWatcher {
 
   /** Applies the log's answer before it settles, unless the replica lacks earlier entries. */
   async #append(batch: readonly Waiting[]): Promise<void> {
-    const { log, state, secret, follower, turns, writeObserver } = this.#options;
+    const { log, format, state, secret, follower, turns, writeObserver } = this.#options;
     const offers = batch.map(({ transaction: { delta }, context }) => ({ delta, isOverdue: context === 'overdue' }));
     const seen = state.head;
     const deltas = offers.map(({ delta }) => delta);
     const isLarge = follower.isLarge(deltas);
     this.appends += 1;
-    const { format } = log;
-    // P89, C6. The site had their format when the replica accepted them, but Redis may have been lost since.
-    const needed = siteFormatFor(deltas);
-    if (format < needed) await log.raiseFormat(seen.log, needed);
+    const siteFormat = log.format;
     const append = (encoded: Batch) => {
       const ended = writeObserver?.appending(deltas);
       const appended = log.append(encoded, this.#headAfter(seen), secret);
@@ -236,15 +232,15 @@ export class Outbox implements LinkWatcher {
         );
       return appended;
     };
-    const send = () => {
-      const encoding = batchOf(seen.log, offers, log.format);
+    const encodeAndAppend = () => {
+      const encoding = batchOf(seen.log, offers, format.written);
       return isLarge ? turns.inBackground(encoding).then(append) : append(atOnce(encoding));
     };
+    const send = () => format.ensure(seen.log)?.then(encodeAndAppend) ?? encodeAndAppend();
     const entries = await send().catch((error: unknown) => {
-      // P82. The log refused the append because the site's format has changed. Send it again in the new one.
-      const [from, to] = this.#options.reads;
-      const isReadable = log.format !== format && from <= log.format && log.format <= to;
-      if (!isReadable || !(error instanceof LogUnavailableError && error.refused)) throw error;
+      // P82. The log refused the append because the site's format has changed. Send it again if this version reads it.
+      const mayResend = log.format !== siteFormat && log.format <= format.written;
+      if (!mayResend || !(error instanceof LogUnavailableError && error.refused)) throw error;
       return send();
     });
     for (const [entry, offered] of offeredIn(entries, offers)) follower.offer(entry, offered);

@@ -11,7 +11,6 @@ export interface Buckets {
 
 export interface PlaceParts extends Buckets {
   readonly peers: Pick<Peers, 'hasListened' | 'allStoreIn'>;
-  readonly format: { readonly isOrdered: boolean };
 }
 
 export const bucketAt = ({ snapshotBucket, formerSnapshotBucket }: Buckets, address: string): Bucket | undefined =>
@@ -22,11 +21,11 @@ export const unknownBucketProblem = (address: string): string =>
 
 /** @returns undefined if this replica must not write the next generation now */
 export function nextPlace(parts: PlaceParts, newest: Generation | undefined): Bucket | 'REDIS' | undefined {
-  const { snapshotBucket: wanted, peers, format } = parts;
+  const { snapshotBucket: wanted, peers } = parts;
   const present = newest?.bucket ? bucketAt(parts, newest.bucket.address) : 'REDIS';
   if (present === undefined || present === (wanted ?? 'REDIS')) return present;
-  if (!peers.hasListened(logLimits.wantedFormatHeartbeats)) return undefined;
-  return format.isOrdered && peers.allStoreIn(wanted?.address) ? (wanted ?? 'REDIS') : present;
+  if (!peers.hasListened(logLimits.listeningHeartbeats)) return undefined;
+  return peers.allStoreIn(wanted?.address) ? (wanted ?? 'REDIS') : present;
 }
 
 /** Why the generations do not go where this replica's settings say; undefined if they do, or soon will. */

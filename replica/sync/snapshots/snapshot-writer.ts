@@ -12,7 +12,7 @@ import type { Random } from '../../environment/random.ts';
 import { ageOf, type Timers } from '../../environment/timers.ts';
 import type { Turns } from '../../environment/turns.ts';
 import type { Bucket } from '../../log/bucket.ts';
-import { firstFormat, orderedFormat } from '../../log/formats.ts';
+import { baseFormat } from '../../log/formats.ts';
 import { newSecret, noGeneration } from '../../log/ids.ts';
 import type { Log } from '../../log/log.ts';
 import type { Generation, GenerationName, ListedGeneration, Manifest, Snapshots } from '../../log/snapshots.ts';
@@ -110,8 +110,7 @@ export class SnapshotWriter {
 
   /** N10. The bucket for the first generation of a new log; undefined for Redis. */
   get bucketToHeal(): Bucket | undefined {
-    const { snapshotBucket, format } = this.#options;
-    const place = nextPlace(this.#options, this.generation) ?? (format.isOrdered ? snapshotBucket : undefined);
+    const place = nextPlace(this.#options, this.generation) ?? this.#options.snapshotBucket;
     return place === 'REDIS' ? undefined : place;
   }
 
@@ -194,8 +193,8 @@ export class SnapshotWriter {
   async #writeUnderLease(replacement?: Replacement): Promise<void> {
     const { log, snapshots, random, leaseMilliseconds } = this.#options;
     const lease = newSecret(random);
-    // P90. Replicas of the former version cannot load ranges. They write the snapshots as long as there are any.
-    if (log.format === firstFormat || !(await snapshots.takeLease('snapshot', lease, leaseMilliseconds))) {
+    // A site with a lower format may have replicas that could not load this snapshot.
+    if (log.format < baseFormat || !(await snapshots.takeLease('snapshot', lease, leaseMilliseconds))) {
       this.learn(await readManifest(this.#options));
       return;
     }
@@ -288,7 +287,7 @@ export class SnapshotWriter {
   }
 
   #manifestOf({ prefix, before }: Writing, generation: Generation): Manifest {
-    if (this.#options.log.format >= orderedFormat && prefix.head.position - generation.begin.position > rulingReach)
+    if (prefix.head.position - generation.begin.position > rulingReach)
       throw new GivenUp('the log has grown by more transactions than there are rulings');
     return { generation, before, closedLogs: prefix.closedLogs };
   }

@@ -10,12 +10,13 @@ import { Backoff, pause } from '../../environment/timers.ts';
 import type { SeenHistories } from '../../history/contexts.ts';
 import { recut, type StagedTransaction } from '../../history/staged.ts';
 import { type Bucket, copiesFolder } from '../../log/bucket.ts';
-import { checkFormat, firstFormat, keyedFormat } from '../../log/formats.ts';
+import { baseFormat, checkFormat } from '../../log/formats.ts';
 import { newLogId, newSecret } from '../../log/ids.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Seed } from '../../table/seed.ts';
 import type { Peers } from '../peers.ts';
+import type { SiteFormat } from '../site-format.ts';
 import { type LoadedPrefix, LoadInterrupted, loadStored } from '../snapshots/load.ts';
 import { type DiskStartParts, type StartHost, startFromDisk } from './start-from-disk.ts';
 import { startFromSeed } from './start-from-seed.ts';
@@ -27,10 +28,9 @@ export interface StartOptions extends Omit<DiskStartParts, 'journaled'> {
   readonly random: Random;
   readonly heartbeatMilliseconds: number;
   readonly newLogKeepMilliseconds: number;
-  readonly wantedFormat?: number;
   readonly snapshotBucket?: Bucket | undefined;
   readonly formerSnapshotBucket?: Bucket | undefined;
-  readonly peers: Pick<Peers, 'anyKnowsLog' | 'allRead'>;
+  readonly peers: Pick<Peers, 'anyKnowsLog' | 'notReading'>;
   readonly host: StartHost;
 }
 
@@ -39,6 +39,9 @@ export interface StartOptions extends Omit<DiskStartParts, 'journaled'> {
  * transactions.
  */
 const heartbeatsWithoutLog = [3, 10] as const;
+
+/** If its own heartbeats do not come back within so many, the replica has lost Redis, and starts without it. */
+const heartbeatsToListen = 10;
 
 export class StartAborted extends Error {}
 
@@ -84,8 +87,8 @@ async function findLog(options: StartOptions, journalHoldsAny: boolean): Promise
     if (head) return head;
     const problem = await whyNoNewLog(options, waited >= heartbeats);
     if (problem === undefined) {
-      const wanted = [options.wantedFormat ?? keyedFormat, keyedFormat].map((one) => Math.min(one, options.reads[1]));
-      const format = wanted.find((one) => options.peers.allRead(one)) ?? firstFormat;
+      const [, newest] = options.reads;
+      const format = options.peers.notReading(newest).length === 0 ? newest : baseFormat;
       return retried(options, () => log.create(newLogId(random), options.newLogKeepMilliseconds, format));
     }
     options.host.waitsFor(problem);
@@ -114,6 +117,20 @@ async function whyNoNewLog(options: StartOptions, hasListened: boolean): Promise
     }
   }
   return undefined;
+}
+
+/**
+ * Brings the site to the format that this replica writes.
+ * @throws {ConfigurationError} a running replica cannot read it
+ */
+export async function adoptFormat(options: StartOptions, format: SiteFormat, loaded: LoadedPrefix): Promise<void> {
+  const { timers, heartbeatMilliseconds, host, signal } = options;
+  for (let waited = 0; loaded.isReached && format.isListening && waited < heartbeatsToListen; waited += 1) {
+    host.waitsFor('the site has an older format: listening a moment for running replicas of this site');
+    await pause(timers, heartbeatMilliseconds);
+    if (signal.aborted) throw new StartAborted();
+  }
+  await format.adopt(loaded.isReached ? loaded.prefix.head.log : undefined);
 }
 
 /** Tries again until the site answers. */

@@ -1,8 +1,7 @@
 /** Migrations beside replicas and spokes that are cut off, or of an older release. */
 
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { isDefaultAt } from '../../../definitions/migrated-fields.ts';
-import { tokenOf } from '../../server/identity/tokens.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
@@ -59,28 +58,20 @@ it('D39: the command migrates each value of a conflict', async () => {
   expect(await migrate(near)).toEqual({ migrateDocuments: [] });
 });
 
-describe('M42: a hub without the function', () => {
-  async function migratedAtSpoke(world: World, newestFormat: number) {
-    const hub = await world.openSite({ collections: release(false), settings, system: { reads: [1, newestFormat] } });
-    await asAdmin(hub.at(0), create);
-    await set(hub.at(0), 'title: "hub "');
-    const spoke = await hub.openSpoke('shop', { kind: 'shop', collections: release(true) });
-    await set(spoke.at(0), 'note: "n"');
-    await world.settled(10_000);
-    return { hub: hub.at(0), spoke: spoke.at(0) };
+it("a hub without the function keeps the stamps of a spoke's backfill", async () => {
+  await using world = await World.open();
+  const hub = await world.openSite({ collections: release(false), settings });
+  await asAdmin(hub.at(0), create);
+  await set(hub.at(0), 'title: "hub "');
+  const spoke = await hub.openSpoke('shop', { kind: 'shop', collections: release(true) });
+
+  await set(spoke.at(0), 'note: "n"');
+  await world.settled(10_000);
+
+  for (const server of [hub.at(0), spoke.at(0)]) {
+    expect(await read(server, 'title')).toEqual({ job: { title: 'hub', conflicts: [] } });
+    expect(isDefaultTitle(server)).toBe(false);
   }
-
-  it.each([4, 5])("that reads format %i takes a spoke's backfill in that format", async (format) => {
-    await using world = await World.open();
-
-    const { hub, spoke } = await migratedAtSpoke(world, format);
-
-    for (const server of [hub, spoke]) {
-      expect(await read(server, 'title')).toEqual({ job: { title: 'hub', conflicts: [] } });
-      expect(isDefaultTitle(server)).toBe(format === 4);
-    }
-    expect(warnings(hub, 'without a conflict')).toHaveLength(format === 4 ? 1 : 0);
-  });
 });
 
 function isDefaultTitle({ tideline }: WorldServer): boolean {
@@ -89,54 +80,6 @@ function isDefaultTitle({ tideline }: WorldServer): boolean {
   view.close();
   return job !== undefined && isDefaultAt(job, 'title');
 }
-
-it('M42, M43: beside an older replica, a migration adds values, and replaces no edit', async () => {
-  await using world = await World.open();
-  const site = await world.openSite({ collections: release(false), settings, replicas: 2, system: { reads: [1, 4] } });
-  const upgrade = { collections: release(true), system: { reads: [1, 5] } } as const;
-  const young = site.at(0);
-  const old = site.at(1);
-  await asAdmin(old, create);
-  await young.restart(upgrade);
-  await world.settled(10_000);
-
-  await set(old, 'contact: "c"');
-  await world.settled();
-  expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
-  const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server: young });
-  const { client } = device.openTab({ sync: [{ collection: 'jobs' }] });
-  await client.synced();
-  device.line.cut();
-  await client.execute('mutation { updateJob(id: "j", set: { title: "early " }) { __typename } }');
-  await world.pass(1_000);
-  await set(old, 'title: "bob "');
-  await world.settled();
-
-  await set(young, 'note: "n"');
-  const listed = await migrate(young);
-  device.line.heal();
-  await world.settled(60_000);
-
-  expect(await read(old, 'title name')).toEqual({ job: { title: 'bob ', name: 'c', conflicts: lost('early ') } });
-  expect(listed).toEqual({ migrateDocuments: [{ _id: 'j', problem: expect.stringContaining('upgrade') }] });
-  expect(warnings(young, 'without a conflict')).toHaveLength(1);
-  await old.restart(upgrade);
-  expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
-  expect(await read(young, 'title')).toEqual({ job: { title: 'bob', conflicts: lost('early') } });
-});
-
-it('M43: without the format, a write that may build on its backfill still gets it', async () => {
-  await using world = await World.open();
-  const site = await world.openSite({ collections: release(false), settings, system: { reads: [1, 4] } });
-  await asAdmin(site.at(0), create);
-  await set(site.at(0), 'phone: "1"');
-  await site.at(0).restart({ collections: release(true), system: { reads: [1, 4] } });
-
-  await set(site.at(0), 'title: "t "');
-
-  expect(await read(site.at(0), 'title number')).toEqual({ job: { title: 't', number: '1', conflicts: [] } });
-  expect(warnings(site.at(0), 'without a conflict')).toHaveLength(1);
-});
 
 it('D39: the command migrates a value that has lost to a migrated value', async () => {
   await using world = await World.open();

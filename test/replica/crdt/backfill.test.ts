@@ -7,7 +7,6 @@ import { applyOperations, documentValue, listedConflicts } from '../../../replic
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
 import { DeltaWriter } from '../../../replica/crdt/writers.ts';
-import { siteFormatFor } from '../../../replica/log/formats.ts';
 import type { Value } from '../../../replica/values/value.ts';
 import { encodeDelta } from '../encoders.ts';
 
@@ -85,10 +84,6 @@ describe.each(['first', 'last'])('M39, M40: a backfill that arrives %s', (when) 
 
     expect(merged(when === 'first' ? deltas : deltas.reverse())).toEqual(expected);
   });
-});
-
-it('M42: only a transaction with a backfill needs site format 5', () => {
-  expect([siteFormatFor([edit]), siteFormatFor([edit, migration(trimming)])]).toEqual([1, 5]);
 });
 
 it.each([

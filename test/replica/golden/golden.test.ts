@@ -231,7 +231,7 @@ const formats: Readonly<Record<string, Format>> = {
   },
   ...Object.fromEntries(
     messages.map((message): [string, Format] => [
-      `message about attachments 1, ${message.kind}${'hasChecksum' in message ? ' with a checksum' : ''}`,
+      `message about attachments 1, ${message.kind}${message.kind === 'chunk' ? ' with a checksum' : ''}`,
       { write: () => encodeMessage(message), read: decodeMessage, value: message },
     ]),
   ),

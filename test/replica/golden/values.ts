@@ -276,5 +276,4 @@ export const messages = [
   },
   { kind: 'request', from: ann, sha256, offset: 65_536, length: 1_024 },
   { kind: 'chunk', from: ann, sha256, offset: 65_536, bytes: Buffer.from('bytes') },
-  { kind: 'chunk', from: ann, sha256, offset: 65_536, bytes: Buffer.from('bytes'), hasChecksum: true },
 ] as const;

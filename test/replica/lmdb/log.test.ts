@@ -10,12 +10,14 @@ import { damage, newPath, openEmbedded } from './folders.ts';
 const start: Head = { log: 'log', position: 0, mark: markAtStart('log') };
 
 describe('the embedded log', () => {
-  it('C6: has format 2 until its replica raises it', async () => {
-    const { log } = await openEmbedded(await newPath());
-    const head = await log.create('log');
+  it('keeps the format that it was raised to', async () => {
+    const path = await newPath();
+    const { log, close } = await openEmbedded(path);
+    const head = await log.create('log', 0, 2);
     expect(log.format).toBe(2);
-    await log.raiseFormat(head.log, 3);
-    expect(log.format).toBe(3);
+    await log.raiseFormat(head.log, 6);
+    await close();
+    expect((await openEmbedded(path)).log.format).toBe(6);
   });
 
   it('P14: keeps the newest entries that fit, and all that the table lacks', async () => {

@@ -20,6 +20,7 @@ import { Follower, type LogObserver } from '../../../replica/sync/follower.ts';
 import { Link } from '../../../replica/sync/link.ts';
 import { Outbox } from '../../../replica/sync/outbox/outbox.ts';
 import { Unsent } from '../../../replica/sync/outbox/unsent.ts';
+import { SiteFormat } from '../../../replica/sync/site-format.ts';
 import { logOver, snapshotsOver } from '../../simulation/ports.ts';
 import { SimulatedRedis } from '../../simulation/redis.ts';
 import { countedTurns } from '../counted-turns.ts';
@@ -248,7 +249,7 @@ export class Inside implements LogObserver {
     this.outbox = new Outbox({
       ...{ log, journal, logger, timers, turns, secret: 'secret', retryMilliseconds: [100, 400] },
       ...{ contextMilliseconds: 5_000, link, unsent, state, follower: this.follower, tableWriter: { flush } },
-      reads,
+      format: new SiteFormat({ log, journal, logger, reads, peers: { hasListened: () => true, notReading: () => [] } }),
     });
     link.watch(this.outbox);
   }

@@ -57,22 +57,13 @@ export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPe
   const waiters = { wait: async () => {} };
   const idempotent = new IdempotentRequests({
     state,
-    log: site.log,
     waiters,
     hidden: inside.unsent,
   });
-  const format = {
-    isOrdered: true,
-    has: () => true,
-    askFor: () => undefined,
-    tryFor: () => undefined,
-    askForEarlier: () => undefined,
-  };
   const transactions = new Transactions({
     hubCollections: () => undefined,
     ...{ state, queue, journal, clock, random, lastNumber, idempotent, appliedDocuments },
-    order: new SiteOrder({ state, link: inside.link, format, timers: site.timers, newOrigin: () => 'a.cccccccc' }),
-    format,
+    order: new SiteOrder({ state, link: inside.link, timers: site.timers, newOrigin: () => 'a.cccccccc' }),
     standing: new Standing(state, inside.link),
     timers: site.timers,
     origin: me,

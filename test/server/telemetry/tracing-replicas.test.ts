@@ -125,7 +125,6 @@ it.each([
   await events.next();
 
   expect(await b.metrics()).toContain('tideline_malformed_messages_total 0');
-  expect(await redis.client.hget('{tideline}:log', 'format')).toBe('2');
   const [stream = ''] = await redis.client.keys('{tideline}:log:*');
   const log = Buffer.concat((await redis.client.xrangeBuffer(stream, '-', '+')).flat(2));
   expect(['sampled', id, Buffer.from(id, 'hex')].map((part) => log.includes(part))).toEqual([true, false, false]);

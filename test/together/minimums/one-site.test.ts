@@ -2,7 +2,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { collection, counter, defineCollections, int } from '../../../definitions/language.ts';
-import { minimumFormat } from '../../../replica/log/formats.ts';
 import { refusedCollection } from '../../../replica/values/collections.ts';
 import { putRecord } from '../../../resolvers/constraints/deciders.ts';
 import { writeEach } from '../../../server/deciders/records.ts';
@@ -238,18 +237,5 @@ it('only a site with a minimum gets its format, and a counter that is below it a
     codes.push(await write(other, fields));
 
   expect(codes).toEqual(['PRECONDITION_FAILED', 'ok', 'ok', 'PRECONDITION_FAILED', 'ok', 'ok', 'ok']);
-  expect([await leftOf(other, 'low'), other.tideline.replica.status.format]).toEqual([0, minimumFormat]);
-});
-
-it('refuses a decrement for now while a replica does not read the format', async () => {
-  await using other = await openChain({ replicas: 2, collections: collectionsWith(undefined, { isLinked: false }) });
-  await write(other, create('mixed', 'left: 3'));
-  await other.site.at(1).restart({ system: { reads: [1, minimumFormat - 1] } });
-  await other.restart({ collections: collectionsWith(0, { isLinked: false }) });
-  await settled();
-
-  const { errors } = await other.ask(`mutation { ${add('mixed', -1)} }`);
-
-  expect(errors).toMatchObject([{ message: expect.stringContaining('site format 6 (the option min of a counter)') }]);
-  expect(await write(other, add('mixed', 1))).toBe('ok');
+  expect(await leftOf(other, 'low')).toBe(0);
 });

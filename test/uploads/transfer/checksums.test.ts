@@ -7,9 +7,8 @@ import { chunks, Simulation } from './simulation.ts';
 const content = patterned(chunks(3));
 const hash = sha256(content);
 
-async function beginFetch(siteFormat: number) {
+async function beginFetch() {
   const simulation = new Simulation(1);
-  simulation.siteFormat = siteFormat;
   await simulation.replica('b', [content]);
   const { transfer } = await simulation.replica('a');
   return { simulation, counters: transfer.counters, download: transfer.download(hash, content.length) };
@@ -17,22 +16,13 @@ async function beginFetch(siteFormat: number) {
 
 describe('T11: a chunk', () => {
   it('that was damaged on its way is dropped, and the fetch keeps all others', async () => {
-    const { simulation, counters, download } = await beginFetch(2);
+    const { simulation, counters, download } = await beginFetch();
     await simulation.until(() => simulation.sentOf('request').length > 0);
     const bytes = content.subarray(0, chunks(1));
-    const message = encodeMessage({ kind: 'chunk', from: 'b', sha256: hash, offset: 0, bytes, hasChecksum: true });
+    const message = encodeMessage({ kind: 'chunk', from: 'b', sha256: hash, offset: 0, bytes });
     simulation.deliver('a', message.fill(0, 1_000, 1_100));
 
     expect(await simulation.ended(download)).toBe('COMPLETED');
     expect(counters).toMatchObject({ malformedMessages: 1, bytesFetched: content.length });
-  });
-
-  it.each([
-    [1, undefined],
-    [2, true],
-  ])('has a checksum only if all replicas read it: format %i', async (siteFormat, expected) => {
-    const { simulation, download } = await beginFetch(siteFormat);
-    expect(await simulation.ended(download)).toBe('COMPLETED');
-    expect(simulation.sentOf('chunk').map(({ hasChecksum }) => hasChecksum)).toEqual([expected, expected, expected]);
   });
 });

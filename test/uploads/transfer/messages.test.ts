@@ -13,7 +13,6 @@ const checkedChunk = fc.record({
   sha256,
   offset: length,
   bytes: fc.uint8Array(),
-  hasChecksum: fc.constant(true),
 });
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ kind: fc.constant('question' as const), from, contents: fc.array(sha256) }),

@@ -40,7 +40,6 @@ export class Simulation {
   faults: Faults;
   /** When somebody last wrote to the site. */
   lastWriteAt: number | undefined;
-  siteFormat = 2;
   /** The replicas that neither send nor receive messages. */
   readonly silent = new Set<string>();
   readonly #scheduled = new Set<Scheduled>();
@@ -72,7 +71,6 @@ export class Simulation {
       blobs,
       channel: this.#channel(id),
       peers: () => [...this.#received.keys()].filter((peer) => peer !== id),
-      siteFormat: () => this.siteFormat,
       lastWriteAt: () => this.lastWriteAt,
       timers: this.timers,
       random: (bytes) => Uint8Array.from({ length: bytes }, () => this.#chance() * 256),

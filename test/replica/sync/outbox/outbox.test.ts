@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { logLimits } from '../../../../common/limits/log.ts';
-import { there } from '../../../servers/there.ts';
-import { batchFormatIn, formerReads } from '../../former-version.ts';
+import { baseFormat, firstFormat } from '../../../../replica/log/formats.ts';
 import { Inside, TestJournal, TestSite, write } from '../inside.ts';
 
 const me = 'a.aaaaaaaa';
@@ -88,25 +87,34 @@ describe('an outbox that is attached', () => {
 
   it('P82: sends a write again at once if the site has a new format', async () => {
     const site = new TestSite();
-    const inside = new Inside(site, { reads: [1, 2] }).open();
-    site.redis.format = 2;
+    const inside = new Inside(site, { reads: [firstFormat, baseFormat + 1] }).open();
     expect(await inside.push(write(me, 1))).toBe('shown');
-    expect([inside.statuses, inside.n(), batchFormatIn(there(site.published[0], 'entry'))]).toEqual([
+    site.redis.format = baseFormat + 1;
+    expect(await inside.push(write(me, 2))).toBe('shown');
+    expect([inside.statuses, site.contents]).toEqual([['attached'], [`${me} 1`, `${me} 2`]]);
+  });
+
+  it('raises a site that has lost its format before it sends a write', async () => {
+    const { site, inside } = open();
+    expect(await inside.push(write(me, 1))).toBe('shown');
+    site.redis.format = firstFormat;
+    expect(await inside.push(write(me, 2))).toBe('shown');
+    expect([inside.statuses, site.contents, site.redis.format]).toEqual([
       ['attached'],
-      1,
-      3,
+      [`${me} 1`, `${me} 2`],
+      baseFormat,
     ]);
   });
 
   it('P84: sends no write in a format that its version does not read', async () => {
     const site = new TestSite();
-    const inside = new Inside(site, { journal: new TestJournal(), reads: formerReads }).open();
-    site.redis.format = 2;
+    const inside = new Inside(site, { journal: new TestJournal() }).open();
+    site.redis.format = baseFormat + 1;
     expect(await inside.push(write(me, 1))).toBe('shown');
     expect([site.contents, inside.unsent.journaledCount]).toEqual([[], 1]);
     site.timers.advance(100);
     await expect.poll(() => inside.link.kind).toBe('blocked');
-    expect(inside.found).toEqual([expect.stringMatching(/the site is of format 2/)]);
+    expect(inside.found).toEqual([expect.stringContaining(`the site is of format ${baseFormat + 1}`)]);
   });
 
   it('reports an unknown outcome for a write whose answer was lost if there is no journal', async () => {

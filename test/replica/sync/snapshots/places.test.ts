@@ -7,11 +7,10 @@ const snapshotBucket = new MemoryBucket();
 it.each([
   { site: 'all replicas name the bucket', place: snapshotBucket },
   { site: 'a replica lacks the setting', areAlike: false, place: 'REDIS' },
-  { site: 'the site lacks format 3', isOrdered: false, place: 'REDIS' },
   { site: 'the replica has not heard its peers yet', hasListened: false, place: undefined },
 ])('N1, N4: the first generation has its place if $site', ({ place, ...site }) => {
-  const { areAlike = true, isOrdered = true, hasListened = true } = site;
+  const { areAlike = true, hasListened = true } = site;
   const peers = { hasListened: () => hasListened, allStoreIn: () => areAlike };
 
-  expect(nextPlace({ snapshotBucket, peers, format: { isOrdered } }, undefined)).toBe(place);
+  expect(nextPlace({ snapshotBucket, peers }, undefined)).toBe(place);
 });

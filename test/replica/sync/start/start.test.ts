@@ -32,7 +32,7 @@ class CleanJournal extends TestJournal {
 function starting({ peersKnow = false } = {}) {
   const site = new TestSite();
   const said: string[] = [];
-  const peers = { anyKnowsLog: peersKnow, allRead: () => true };
+  const peers = { anyKnowsLog: peersKnow, notReading: () => [] };
   const closes = new AbortController();
   const journal = new CleanJournal();
   const options: StartOptions = {
