@@ -9,8 +9,8 @@ import type { DocumentFile } from '../client/reading.ts';
 import { messageOf, type Server } from '../client/server.ts';
 import { type Batch, Batcher, type BatcherOptions, outgoingOf, ownIdOf } from './batcher.ts';
 import { DocumentSorter } from './document-sorter.ts';
-import { FormerAttachments } from './former-attachments.ts';
 import { ascendingIds } from './new-ids.ts';
+import { AttachmentIds } from './upgrades/attachment-ids.ts';
 
 export interface Batching extends DocumentFile, BatcherOptions {
   readonly server: Server;
@@ -28,7 +28,7 @@ const sortingShare = 0.25;
 
 export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
   const { server, items, idField, sortBytes, fromId, stopped, warn, onProgress } = work;
-  const attachments = new FormerAttachments(server, warn);
+  const attachments = new AttachmentIds(server, warn);
   const batcher = new Batcher(work);
   const newId = ascendingIds();
   await using sorter = new DocumentSorter(sortBytes ?? 0);

@@ -1,20 +1,14 @@
 /** Encodes and decodes the records of indexes at rest. docs/internals/codec.md, section "Indexes". */
 
-import { documentLimits } from '../../common/limits/documents.ts';
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { EntryReader, EntryWriter, longestTuple } from './entry-codec.ts';
 import { StringTable } from './strings.ts';
-import { readValue } from './value-codec.ts';
 
 /** Each entry of a page is written as what it adds to the one before. */
 const indexFormat = 3;
-/** Only read: entries are written in full. */
-const plainFormat = 1;
-/** Only read: like 1, but a branch has buffers. */
-const bufferedFormat = 2;
 
 /** What an index is of, and how far it is. */
 export interface IndexHeader {
@@ -76,7 +70,6 @@ const hasKeys = 2;
 const hasPages = 4;
 /** What the first byte of a change says. */
 const adds = 1;
-const hasKey = 2;
 
 const strings = new StringTable('SECOND_USE');
 // Neighbours share what they have in common: a search for repeated strings would find few.
@@ -93,27 +86,21 @@ export function encodeIndexRecord(record: IndexRecord | Uint8Array): Uint8Array 
   return writer.take();
 }
 
-export const hasNewestFormat = (bytes: Uint8Array): boolean => bytes[0] === indexFormat;
-
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeIndexRecord(bytes: Uint8Array): IndexRecord {
-  const [format] = bytes;
-  if (format !== plainFormat && format !== bufferedFormat) checkFormat(bytes, 'a record of an index', indexFormat);
+  checkFormat(bytes, 'a record of an index', indexFormat);
   const reader = new ByteReader(bytes, 'a record of an index', 1, 'SECOND_USE');
-  const record = readRecord(reader, format);
+  const record = readRecord(reader);
   reader.fieldsToEnd();
   return record;
 }
 
-function readRecord(reader: ByteReader, format: number | undefined): IndexRecord {
+function readRecord(reader: ByteReader): IndexRecord {
   const kind = reader.byte();
   if (kind === header) return readHeader(reader);
   if (kind === block) return { block: new Uint8Array(reader.sized()) };
   if (kind % 2 !== hasIds || kind > hasIds + hasKeys + hasPages) throw reader.malformed(`the unknown kind ${kind}`);
-  if (format === indexFormat) return readPage(reader, kind);
-  const page = readPageOfFormat1(reader, kind);
-  if (format === bufferedFormat) readBuffersOfFormat2(reader, page);
-  return page;
+  return readPage(reader, kind);
 }
 
 function writeBlock(record: RunBlock): void {
@@ -189,25 +176,6 @@ function readPage(reader: ByteReader, kind: number): IndexPage {
   return { ids, keys, below };
 }
 
-function readPageOfFormat1(reader: ByteReader, kind: number): IndexPage {
-  const ids = reader.list(1, () => reader.rareText());
-  const keys = (kind & hasKeys) === 0 ? undefined : readKeys(reader, ids.length);
-  return { ids, keys, below: (kind & hasPages) === 0 ? undefined : readBelow(reader, ids.length) };
-}
-
-/** Each key stands once for all entries in a row that have it. */
-function readKeys(reader: ByteReader, count: number): (Value | undefined)[] {
-  const keys: (Value | undefined)[] = [];
-  while (keys.length < count) {
-    const head = reader.varint();
-    const times = Math.floor(head / 2);
-    if (times === 0 || times > count - keys.length) throw reader.malformed('there are more or fewer keys than entries');
-    const key = head % 2 === 0 ? undefined : readValue(reader, documentLimits.documentDepth);
-    for (let left = times; left > 0; left--) keys.push(key);
-  }
-  return keys;
-}
-
 function readBelow(reader: ByteReader, count: number): PagesBelow {
   const pages: number[] = [];
   const counts: number[] = [];
@@ -216,16 +184,4 @@ function readBelow(reader: ByteReader, count: number): PagesBelow {
     counts.push(reader.varint());
   }
   return { pages, counts, buffers: pages.map(() => []) };
-}
-
-function readBuffersOfFormat2(reader: ByteReader, { keys, below }: IndexPage): void {
-  if (below === undefined) throw reader.malformed('a leaf has buffers');
-  const readChange = (): EntryChange => {
-    const kind = reader.byte();
-    if (kind > adds + hasKey) throw reader.malformed(`a change has the unknown kind ${kind}`);
-    const id = reader.rareText();
-    const key = (kind & hasKey) === 0 ? undefined : readValue(reader, documentLimits.documentDepth);
-    return { key: keys === undefined ? id : key, id, isAdded: (kind & adds) !== 0 };
-  };
-  for (const child of below.pages.keys()) below.buffers[child] = reader.list(2, readChange);
 }

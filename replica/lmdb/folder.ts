@@ -17,7 +17,6 @@ import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { CopiedFolder } from './copied-folder.ts';
 import { identityOfFile } from './file-identity.ts';
 import { flushNames } from './flush-names.ts';
-import { upgradeFormat1 } from './folder-format-1.ts';
 import { noteGate } from './gate-note.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
@@ -27,6 +26,8 @@ import { Store, storeFile } from './store.ts';
 import type { Table } from './table.ts';
 import { checkpointHeadIn, LmdbTables } from './tables.ts';
 import { TooLateFile } from './too-late.ts';
+import { upgradeFormat1 } from './upgrades/folder-format-1.ts';
+import { dropOldIndexes } from './upgrades/index-pages.ts';
 
 /** The first one that this version reads, and that of a new folder. Each site format above 2 adds one to that (C7). */
 const formats = {
@@ -96,6 +97,7 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
           ? new LmdbLog(store, meta, options.embeddedLogBytes ?? logLimits.embeddedLogBytes, tables, record)
           : undefined;
       if (log !== undefined && format === 1) await upgradeFormat1(store, log, tables, () => record.write());
+      await dropOldIndexes(store, meta);
       const moves = log !== undefined && options.kind === 'REPLICA';
       const journalBytes = options.journalBytes ?? logLimits.journalBytes;
       const fileIdentity = () => identityOfFile(join(path, storeFile));

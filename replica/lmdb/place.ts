@@ -20,9 +20,11 @@ export interface Place {
   readonly indexes: Table;
 }
 
+export const besideSuffix = '-beside';
+
 export const wholeKeyOf = (suffix: string): Buffer => Buffer.from(`kept-prefix${suffix}`);
 
-export const placeIn = (store: Store, suffix: string): Place => ({
+const placeIn = (store: Store, suffix: string): Place => ({
   wholeKey: wholeKeyOf(suffix),
   states: store.table(`kept-states${suffix}`),
   statesInPlace: store.tableInPlace(`kept-states${suffix}`, noteKey),
@@ -32,6 +34,9 @@ export const placeIn = (store: Store, suffix: string): Place => ({
   keys: store.table(`kept-keys${suffix}`),
   indexes: store.table(`kept-indexes${suffix}`),
 });
+
+/** A new table is written in one place while the whole one stays in the other. */
+export const placesIn = (store: Store): readonly [Place, Place] => [placeIn(store, ''), placeIn(store, besideSuffix)];
 
 export const indexesMarkKey = numberKey(0);
 

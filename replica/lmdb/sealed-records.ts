@@ -55,6 +55,9 @@ export const uncheckedContent = (bytes: Uint8Array): Uint8Array | undefined =>
     ? contentOf(bytes)
     : undefined;
 
+/** The first byte of a record's content, not yet checked. */
+export const uncheckedFirstByte = (bytes: Uint8Array): number | undefined => bytes[contentAt];
+
 /** The CRC-32 of any bytes that are followed by their own, lowest byte first. */
 const residue = 0x2144df1c;
 const checksumBytes = contentAt - checksumAt;

@@ -8,6 +8,7 @@ import type { FetchStore } from './copied-folder.ts';
 import { type DataFolder, identityIn } from './folder.ts';
 import { Store, storeFile } from './store.ts';
 import { LmdbTables } from './tables.ts';
+import { dropOldIndexes } from './upgrades/index-pages.ts';
 
 /** In the data folder: the temporary folder of a container is often small, in memory, or read-only. */
 const incomingIn = ({ path }: DataFolder): string => join(path, 'incoming-seed');
@@ -28,6 +29,7 @@ export function seedOf(folder: DataFolder, namespace: string, fetchStore: FetchS
       const identity = identityIn(path, meta);
       if (identity.kind !== 'REPLICA' || identity.namespace !== namespace)
         throw new SeedUnusableError('the copy is of another site');
+      await dropOldIndexes(store, meta);
       const source = new LmdbTables(store, meta, true, turns);
       const loaded = await source.load();
       if (loaded === undefined) throw new SeedUnusableError('the copy has no checkpoint yet');

@@ -36,7 +36,16 @@ import {
   numberOfKey,
   rangeAfter,
 } from './keys.ts';
-import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
+import {
+  besideSuffix,
+  clear,
+  droppingEntries,
+  indexesMarkKey,
+  type Place,
+  placesIn,
+  tablesIn,
+  wholeKeyOf,
+} from './place.ts';
 import { rewrite } from './rewrite.ts';
 import { malformed, sealRecord, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
 import { walkStates } from './state-walk.ts';
@@ -46,7 +55,6 @@ import type { Table } from './table.ts';
 const format = 3;
 const forgottenKey = Buffer.from('forgotten');
 const forgottenIn = (meta: Table): number => parseNumber(meta.get(forgottenKey)?.toString('latin1')) ?? 0;
-const besideSuffix = '-beside';
 /** Of the documents that are sealed in one step: some dozen small ones. */
 const bytesPerStep = 8_192;
 
@@ -69,7 +77,7 @@ export class LmdbTables implements Tables {
     this.#forgotten = forgottenIn(this.#meta);
     this.#turns = turns;
     this.keepEntries = keepEntries;
-    this.#places = [placeIn(store, ''), placeIn(store, besideSuffix)];
+    this.#places = placesIn(store);
     this.#position = this.#wholePosition();
   }
 

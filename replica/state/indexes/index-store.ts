@@ -1,7 +1,7 @@
 /** Keeps a prefix's indexes in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
 import { isUndecodable } from '../../../common/errors.ts';
 import { turnLimits } from '../../../common/limits/turns.ts';
-import { hasNewestFormat, type IndexHeader, isBlock, isPage } from '../../codec/index-codec.ts';
+import { type IndexHeader, isBlock, isPage } from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import type { IndexedPath } from '../../query/indexes/sorted-index.ts';
@@ -60,15 +60,8 @@ export class IndexStore {
       const header = this.#headerOf(number);
       const shape = header && shapeOf(header);
       if (header === undefined || shape === undefined) this.#drop(number);
-      else yield this.#loaded(number, header, shape);
+      else yield this.#noted(new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries));
     }
-  }
-
-  #loaded(number: number, header: IndexHeader, shape: IndexShape): StoredIndex {
-    const bytes = this.#table.indexRecord(number * recordsOfIndex);
-    // Its pages get the newest format as they change. By the header, an earlier version knows to build it again.
-    if (bytes && !hasNewestFormat(bytes)) this.#records.set(number * recordsOfIndex, header);
-    return this.#noted(new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries));
   }
 
   #noted(index: StoredIndex): StoredIndex {

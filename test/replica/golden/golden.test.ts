@@ -36,12 +36,10 @@ import {
 import { observingDelta, refreshDelta } from './sites-values.ts';
 import {
   authoredDelta,
-  bufferedBranch,
   conditionalDelta,
   deltas,
   entryIn,
   heartbeat,
-  indexRecords,
   keyBlock,
   keyedChunk,
   keyedDelta,
@@ -139,13 +137,6 @@ const formats: Readonly<Record<string, Format>> = {
   'delta 4, a refresh': { write: () => encodeDelta(refreshDelta), read: decodeDelta, value: refreshDelta },
   'entry 2 of batch 4': ofEntry(3, keyedDelta),
   'block of idempotency keys 1': { write: () => keyBlock, read: decodeKeyBlock, value: decodeKeyBlock(keyBlock) },
-  ...Object.fromEntries(
-    Object.entries(indexRecords).map(([kind, record]): [string, Format] => [
-      `record of an index 1, ${kind}`,
-      { read: decodeIndexRecord, value: record },
-    ]),
-  ),
-  'record of an index 2, a branch with buffers': { read: decodeIndexRecord, value: bufferedBranch },
   ...Object.fromEntries(
     Object.entries(newestIndexRecords).map(([kind, record]): [string, Format] => [
       `record of an index 3, ${kind}`,
@@ -265,7 +256,9 @@ const formats: Readonly<Record<string, Format>> = {
 
 describe('golden bytes', () => {
   it('exist for each format that is listed here, and for no other', () => {
-    expect(Object.keys(golden.formats).sort()).toEqual(Object.keys(formats).sort());
+    // Indexes of these formats are built again, which test/replica/lmdb/upgrades.test.ts shows.
+    const names = Object.keys(golden.formats).filter((name) => !/^record of an index [12],/.test(name));
+    expect(names.sort()).toEqual(Object.keys(formats).sort());
     expect(log).toHaveLength(32);
   });
 

@@ -93,7 +93,7 @@ export const conditionalDelta: Delta = {
 };
 const keys = new IdempotencyKeys();
 keys.add({ ...idempotency, origin: ann, number: 1 }, first.time);
-export const indexRecords: Readonly<Record<string, IndexRecord>> = {
+const indexRecords: Readonly<Record<string, IndexRecord>> = {
   'a header': {
     collection: 'cars',
     path: ['address', 'city'],
@@ -113,7 +113,7 @@ export const indexRecords: Readonly<Record<string, IndexRecord>> = {
   },
 };
 
-export const bufferedBranch: IndexRecord = {
+const bufferedBranch: IndexRecord = {
   ids: ['audi', 'vw'],
   keys: [undefined, 7],
   below: {

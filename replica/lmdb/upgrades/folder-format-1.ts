@@ -2,16 +2,16 @@
  * Reads the documents of an embedded site from a folder of format 1, which has them beside the log, as of its head.
  * They are copied to the folder's table when it is opened.
  */
-import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
-import { turnLimits } from '../../common/limits/turns.ts';
-import { decodeDocument } from '../codec/document-codec.ts';
-import { documentExists } from '../crdt/document.ts';
-import type { Log } from '../log/log.ts';
-import { parseNumber } from '../log/sealed.ts';
-import type { DocumentTable, TableChange, TableDocument, Tables } from '../table/table.ts';
-import { documentOfKey, numberBytes, numberOfKey } from './keys.ts';
-import type { Store } from './store.ts';
-import type { Table } from './table.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
+import { turnLimits } from '../../../common/limits/turns.ts';
+import { decodeDocument } from '../../codec/document-codec.ts';
+import { documentExists } from '../../crdt/document.ts';
+import type { Log } from '../../log/log.ts';
+import { parseNumber } from '../../log/sealed.ts';
+import type { DocumentTable, TableChange, TableDocument, Tables } from '../../table/table.ts';
+import { documentOfKey, numberBytes, numberOfKey } from '../keys.ts';
+import type { Store } from '../store.ts';
+import type { Table } from '../table.ts';
 
 const nothing: TableChange = { documents: [], origins: new Map(), runs: [], whole: undefined };
 

@@ -1,13 +1,13 @@
 /**
  * Finds the attachments of an export whose files were uploaded again, and got other ids. An id covers the media type.
- * The first release takes that from the client; later ones take it from the bytes.
+ * Preview 1 took that from the client, and the server takes it from the bytes.
  */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
-import { commandLimits } from '../../common/limits/commands.ts';
-import { idOf } from '../../uploads/records/attachments.ts';
-import { isRecord, type Server } from '../client/server.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
+import { idOf } from '../../../uploads/records/attachments.ts';
+import { isRecord, type Server } from '../../client/server.ts';
 
 /** What clients claim for a file of another type. */
 const claimedTypes = [
@@ -28,7 +28,7 @@ type Listed = z.infer<typeof listedType>;
 const token = /(?<=\{"\$attachment":")attachment_[0-9a-f]{64}(?="\})/g;
 const attachmentsPerQuery = 20;
 
-export class FormerAttachments {
+export class AttachmentIds {
   readonly #server: Server;
   readonly #warn: (topic: string, message: string) => void;
   #listed: Promise<ReadonlyMap<string, Listed> | undefined> | undefined;
