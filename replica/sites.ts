@@ -1,9 +1,8 @@
 /** Linked sites: one hub, and spokes that each hold a part of its documents. docs/internals/linked-sites.md. */
 
 import type { DocumentName } from './crdt/delta.ts';
-import type { Head, Placed } from './crdt/version.ts';
+import type { Head } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
-import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
 import type { Value } from './values/value.ts';
@@ -60,28 +59,6 @@ export interface Spoke {
   readonly scope: readonly SharedCollection[];
   /** Without them, it can use only the attachments that its scope has. */
   readonly attachments?: AttachmentChecks;
-  /** Only for a spoke that gets no tombstones. */
-  readonly horizons?: HorizonStore;
-  /** @deprecated Has no effect: a hub refuses no write of a spoke for a unique value. */
-  readonly uniqueKeys?: readonly {
-    readonly collection: string;
-    readonly fields: string;
-    readonly index: Path;
-    heldBy(
-      document: StoredDocument,
-    ): { readonly name: string; idsIn(index: SortedIndex): Iterable<string> } | undefined;
-  }[];
-}
-
-/** X16. Until this time of its own clock, a spoke had nothing from beyond this place in the hub's log. */
-export interface Horizon extends Placed {
-  readonly untilMilliseconds: number;
-}
-
-export interface HorizonStore {
-  read(): readonly Horizon[];
-  /** @throws {StoreUnavailableError} */
-  write(horizons: readonly Horizon[]): Promise<void>;
 }
 
 /** What a spoke has last told its hub of itself. Nothing checks that it is true. */

@@ -68,8 +68,6 @@ export const siteLimits = {
   /** S19. The positions of the hub whose marks a spoke keeps, and those that one page brings: up to 4 bytes each. */
   keptMarks: 1_000_000,
   pageMarks: 100_000,
-  /** X16. Of one spoke. An erasure or a connection adds some, and they end with the backlog that they are about. */
-  horizons: 100,
   /** S17. The documents of which a replica remembers that they left the scope, and were not removed. */
   departures: 20_000,
   /** S33. How long a hub knows that a document was in a scope, beyond the lag of its slowest spoke. */

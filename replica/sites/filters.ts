@@ -20,7 +20,6 @@ export interface ToldFilter {
   readonly implied: readonly ImpliedField[];
 }
 
-/** A spoke of release 0.2.0 or before reads only the first two members. */
 type Entry = readonly [collection: string, filter: Filter | null, implied?: readonly ImpliedField[]];
 
 const entryOf = ({ collection, filter, implied }: ToldFilter): Entry =>

@@ -11,7 +11,7 @@ import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from
 import type { Finding } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
 import type { Configuration } from '../config/configuration.ts';
-import { outdatedSpokesCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
+import { receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
 import { lostFiles } from './files.ts';
 import { countsOf, filesOf, isClearing, planOf } from './plan.ts';
 import { blank, documentsOf, type Erasure, erasureIn, fieldsOf, type Site } from './records.ts';
@@ -123,8 +123,6 @@ export class Reports implements ErasureReports {
       const left = (remedy: string) => [{ place: `spoke ${name}`, remedy }];
       if (receipt.spoke === name && receipt.follows === removedAt)
         return receipt.obstacle ? left(`The spoke reports that ${receipt.obstacle}.`) : [];
-      if (reader.get(outdatedSpokesCollection, name))
-        return left('Its release keeps the bytes, and may pass an old edit to a new document of the id. Upgrade it.');
       if (state === 'OFFLINE') return left(`${isAway}, and send forgetSpoke.`);
       return left(state === 'PAUSED' ? 'Its link is paused. Run tideline doctor there.' : atWork);
     });

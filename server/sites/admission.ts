@@ -6,13 +6,13 @@ import { ForbiddenError, StoreUnavailableError, UnauthenticatedError } from '../
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { SharedCollection, Spoke } from '../../replica/sites.ts';
-import { dismiss, enrol } from '../deciders/appointments.ts';
+import { enrol } from '../deciders/appointments.ts';
 import { scopeWithKeys, writtenKeys } from '../deciders/key-scope.ts';
 import { writtenMinimums } from '../deciders/minimum-parts.ts';
 import type { Identity } from '../identity/identity.ts';
 import { type SpokeToken, verifySpokeToken } from '../identity/spoke-tokens.ts';
 import { attachmentChecks } from './attachment-receipts.ts';
-import { enrolForErasures, horizonsOf } from './erasure-scope.ts';
+import { erasureScopeOf } from './erasure-scope.ts';
 
 export interface AdmissionOptions {
   readonly definitions: Definitions;
@@ -68,20 +68,12 @@ export class Admission {
     return { ...token, scope, attachments: attachmentChecks(replica, token.name) };
   }
 
-  /**
-   * S40. Records what a spoke decides, before its link opens.
-   * @param decides false for a spoke of a release that neither asks nor answers (S23)
-   * @throws {StoreUnavailableError}
-   */
-  async enrolled(spoke: AdmittedSpoke, decides: boolean, erases: boolean): Promise<AdmittedSpoke> {
-    const { definitions, replica } = this.#options;
-    const keys = writtenKeys(definitions, spoke.scope);
-    const minimums = writtenMinimums(definitions, spoke.scope);
-    await (decides ? enrol(replica, spoke.name, keys, minimums) : dismiss(replica, spoke.name));
-    const scope = decides ? scopeWithKeys(definitions, spoke) : spoke.scope;
-    const forErasures = await enrolForErasures(replica, spoke.name, erases);
-    const gained = [...forErasures, guardedFieldsFor(spoke.scope), ...this.#options.passScope];
-    return { ...spoke, scope: [...scope, ...gained], ...(!erases && { horizons: horizonsOf(replica, spoke.name) }) };
+  /** S40. Records what a spoke decides, before its link opens. @throws {StoreUnavailableError} */
+  async enrolled(spoke: AdmittedSpoke): Promise<AdmittedSpoke> {
+    const { definitions, replica, passScope } = this.#options;
+    await enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope), writtenMinimums(definitions, spoke.scope));
+    const gained = [...erasureScopeOf(spoke.name), guardedFieldsFor(spoke.scope), ...passScope];
+    return { ...spoke, scope: [...scopeWithKeys(definitions, spoke), ...gained] };
   }
 
   /** Calls back when the token expires or is revoked. Disposing the handle stops that. */

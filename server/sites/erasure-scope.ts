@@ -1,5 +1,4 @@
 /** X9. The system documents by which a spoke learns of the hub's erasures, and reports on its own part. */
-import { putRecord } from '../../access/erasure.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import {
   erasuresCollection,
@@ -7,13 +6,10 @@ import {
   hubTombstonesCollection,
   tombstonesCollection,
 } from '../../replica/erasure/tombstones.ts';
-import type { Replica } from '../../replica/replica.ts';
-import type { HorizonStore, Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
+import type { Shadows, SharedCollection } from '../../replica/sites.ts';
 import { lastErasureIn } from '../../uploads/erased.ts';
-import { writeEach } from '../deciders/records.ts';
 
 export const receiptsCollection = '__erasureReceipts';
-export const outdatedSpokesCollection = '__spokesWithoutErasure';
 
 export const receiptId = (erasure: string, spoke: string): string => `${erasure} ${spoke}`;
 
@@ -37,25 +33,8 @@ const fromHub = [
   }),
 ];
 
-/** X16 */
-export const horizonsOf = (replica: Replica, spoke: string): HorizonStore => ({
-  read() {
-    const record = replica.watches.reader.get(outdatedSpokesCollection, spoke);
-    return JSON.parse(String((record && documentValue(record.state).horizons) ?? '[]'));
-  },
-  write: (horizons) =>
-    writeEach(replica, [spoke], (writer) =>
-      putRecord(writer, outdatedSpokesCollection, spoke, { horizons: JSON.stringify(horizons) }),
-    ),
-});
-
-/** Notes whether a spoke's release knows erasures. @returns what its scope gains @throws {StoreUnavailableError} */
-export async function enrolForErasures(replica: Replica, spoke: string, erases: boolean): Promise<Spoke['scope']> {
-  const wasOutdated = replica.watches.reader.get(outdatedSpokesCollection, spoke) !== undefined;
-  if (erases === wasOutdated)
-    await writeEach(replica, [spoke], (writer) =>
-      erases ? writer.remove(outdatedSpokesCollection, spoke) : putRecord(writer, outdatedSpokesCollection, spoke, {}),
-    );
-  const filter = { kind: 'eq', path: ['spoke'], value: spoke } as const;
-  return erases ? [...fromHub, { collection: receiptsCollection, filter, mayWrite: true }] : [];
-}
+/** What the scope of each spoke has for erasures. */
+export const erasureScopeOf = (spoke: string): readonly SharedCollection[] => [
+  ...fromHub,
+  { collection: receiptsCollection, filter: { kind: 'eq', path: ['spoke'], value: spoke }, mayWrite: true },
+];

@@ -10,9 +10,9 @@ export const siteHeader = 'tideline-site';
 /** The header of a site that has not taken its name yet. */
 export const newSiteHeader = 'tideline-new-site';
 
-/** S23. The header of a spoke that asks and answers for unique keys. */
+/** S23. Says that the spoke asks and answers for unique keys. A hub of 0.4.0 needs it. */
 export const decidesHeader = 'tideline-decides';
-/** X9. Says that the spoke takes part in erasures. */
+/** X9. Says that the spoke takes part in erasures. A hub refuses any other. */
 export const erasesHeader = 'tideline-erases';
 
 export interface HubToken extends SpokeToken {

@@ -17,7 +17,7 @@ import { withinTime } from '../traffic/within-time.ts';
 import type { Upgraded } from '../websocket/session-options.ts';
 import { refuseUpgrade } from '../websocket/websocket.ts';
 import type { Admission, AdmittedSpoke } from './admission.ts';
-import { decidesHeader, erasesHeader, newSiteHeader, siteHeader } from './hub-settings.ts';
+import { erasesHeader, newSiteHeader, siteHeader } from './hub-settings.ts';
 import { LinkLog, type LinkLogOptions } from './link-log.ts';
 import type { LinkObserver } from './link-observer.ts';
 import { compression, LinkSocket } from './link-socket.ts';
@@ -53,6 +53,13 @@ interface Refusal {
 }
 
 const namesake = (name: string) => `another site is linked as ${name}: make a token with another --sub for each site`;
+
+/** Such a spoke gets no tombstones, so the hub could not tell its late write to an erased document from a new one. */
+const outdatedSpoke: Refusal = {
+  status: 426,
+  code: 'UPGRADE_REQUIRED',
+  problem: `the spoke is of a release that cannot erase documents, or a proxy drops its header ${erasesHeader}: upgrade the spoke. It keeps its writes until then`,
+};
 
 export class SpokeSockets {
   readonly #server = new WebSocketServer({
@@ -106,16 +113,9 @@ export class SpokeSockets {
       if (this.#declines) return void socket.destroy();
       const [site, isNew] = [String(request.headers[siteHeader]), newSiteHeader in request.headers];
       const caller = { spoke: admission.scoped(token), site, isNew, address };
-      refusal = this.#lacksRoom(caller);
+      refusal = erasesHeader in request.headers ? this.#lacksRoom(caller) : outdatedSpoke;
       if (refusal === undefined) {
-        const enrolled = {
-          ...caller,
-          spoke: await admission.enrolled(
-            caller.spoke,
-            decidesHeader in request.headers,
-            erasesHeader in request.headers,
-          ),
-        };
+        const enrolled = { ...caller, spoke: await admission.enrolled(caller.spoke) };
         if (this.#declines) return void socket.destroy();
         return this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, socket, enrolled));
       }

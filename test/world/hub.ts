@@ -1,10 +1,7 @@
 /** A hub and its shops in the present world. test/servers/sites.ts opens them with real disks and sockets. */
 
-import { createServer } from 'node:http';
-import { connect } from 'node:net';
-import { pipeline } from 'node:stream';
 import { claimsOf, shopDefinitions } from '../servers/sites.ts';
-import type { Destination, Line } from './network/line.ts';
+import type { Line } from './network/line.ts';
 import type { WorldServer } from './server.ts';
 import type { Site, SiteOptions, SpokeOptions } from './site.ts';
 import { World } from './world.ts';
@@ -48,15 +45,4 @@ export async function openHub(options: SiteOptions = {}): Promise<Hub> {
     return Object.assign(firstOf(spoke), { line: spoke.line });
   };
   return Object.assign(firstOf(hub), { openSpoke });
-}
-
-/** Passes WebSocket handshakes on without some headers, so that a spoke looks like that of an earlier release. */
-export function withoutHeaders(hub: Destination, ...names: readonly string[]): Destination {
-  const proxy = createServer().on('upgrade', ({ url, headers }, socket) => {
-    const kept = Object.entries(headers).filter(([name]) => !names.includes(name));
-    const onward = connect({ port: Number(new URL(hub.url).port) });
-    onward.write([`GET ${url} HTTP/1.1`, ...kept.map((pair) => pair.join(': ')), '\r\n'].join('\r\n'));
-    pipeline(socket, onward, socket, () => {});
-  });
-  return World.present.listen(proxy);
 }

@@ -23,7 +23,6 @@ import { withoutOrder } from '../requests/client-writes.ts';
 import { SeenElsewhere } from '../requests/seen-elsewhere.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import { withoutLateWrites } from './erased.ts';
-import type { Horizons } from './horizons.ts';
 import { IntakeDrafts } from './intake-drafts.ts';
 import { IntakeRequests } from './intake-requests.ts';
 import { rewritten, type SpokeWrite } from './moved-writes.ts';
@@ -38,7 +37,6 @@ export interface Intake {
   readonly scope: Scope;
   readonly attachments: SpokeAttachments;
   readonly collections: HubCollections | undefined;
-  readonly horizons?: Horizons | undefined;
   readonly now: number;
 }
 
@@ -98,7 +96,7 @@ class Judge {
   *verdictOn(sent: Delta, wasRefused: boolean): Steps<Delta> {
     const { spoke, prefix } = this.#intake;
     const { delta: plain, ordered } = withoutOrder(sent, spoke);
-    const { delta, doubtful } = yield* withoutLateWrites(this.#intake, this.#drafts, plain);
+    const { delta, doubtful } = yield* withoutLateWrites(prefix, plain);
     const wasSeen = SeenElsewhere.ofDelta(delta, spoke)?.testAt(prefix);
     const write = { spoke, delta, ordered, wasSeen, writer: this.#drafts.writerOf(delta) };
     return extended(yield* this.#verdictOnRest(write, wasRefused), droppedCreations(this.#intake, delta, doubtful));

@@ -1,4 +1,4 @@
-/** Asks a spoke how it is, for the hub's operator. Of the protocol's rules, only X16 depends on the answers. */
+/** Asks a spoke how it is, for the hub's operator. No rule of the protocol depends on the answers. */
 import { linkStatusLimits, siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { SpokeReport } from '../../sites.ts';
@@ -8,8 +8,6 @@ import { bridgeStates, type Message } from '../messages.ts';
 export class Probes {
   readonly #wire: Wire;
   readonly #timers: Timers;
-  /** They take the answers, which come in the order of the questions. */
-  readonly #takers: ((answer: Message<'probed'>) => void)[] = [];
   #askedAt = 0;
   #isAsking = false;
   #report: SpokeReport | undefined;
@@ -33,24 +31,13 @@ export class Probes {
     const isIdle = this.#report?.state === 'FOLLOWING' && this.#report.backlog === 0;
     if (this.#isAsking || (isRecent && isIdle)) return;
     [this.#askedAt, this.#isAsking] = [now, true];
-    this.#send((answer) => this.#note(answer));
-  }
-
-  /** Asks at once, so before any further page. Never settles if the connection ends first. */
-  next(): Promise<Message<'probed'>> {
-    return new Promise((resolve) => this.#send(resolve));
+    const clockAhead = this.#report?.clockAheadSeconds ?? 0;
+    void this.#wire.run(() => void this.#wire.send({ kind: 'probe', clockAhead }));
   }
 
   answered(answer: Message<'probed'>): void {
-    const take = this.#takers.shift() ?? this.#wire.fail('the spoke sent a message out of its turn');
-    take(answer);
-  }
-
-  #send(take: (answer: Message<'probed'>) => void): void {
-    this.#takers.push(take);
-    void this.#wire.run(
-      () => void this.#wire.send({ kind: 'probe', clockAhead: this.#report?.clockAheadSeconds ?? 0 }),
-    );
+    if (!this.#isAsking) this.#wire.fail('the spoke sent a message out of its turn');
+    this.#note(answer);
   }
 
   #note({ state, backlog, backlogAge, now: theirs }: Message<'probed'>): void {

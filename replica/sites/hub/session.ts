@@ -14,7 +14,6 @@ import { decodeMessage, kindOf, linkFormat, type Message } from '../messages.ts'
 import { Answering } from './answering.ts';
 import { SpokeAttachments } from './attachments.ts';
 import { compare } from './comparison.ts';
-import { Horizons } from './horizons.ts';
 import { judged } from './intake.ts';
 import type { Pace } from './pace.ts';
 import { Pages } from './pages.ts';
@@ -54,7 +53,6 @@ export class Session implements SiteConnection {
   readonly #pace: Pace;
   readonly #refusals: Refusals;
   readonly #probes: Probes;
-  readonly #horizons: Horizons | undefined;
   readonly #answering: Answering;
   readonly #watch: () => void;
   readonly #connectedAtMilliseconds: number;
@@ -77,7 +75,6 @@ export class Session implements SiteConnection {
     this.#pace = pace;
     this.#refusals = new Refusals(this.#prefix, spoke.name);
     this.#probes = new Probes(this.#wire, site.timers);
-    this.#horizons = spoke.horizons && new Horizons(this.#prefix, this.#probes, spoke.horizons);
     this.#watch = watch;
     this.#connectedAtMilliseconds = site.timers.now();
     this.#attachments = new SpokeAttachments(this.#prefix, spoke, this.scope);
@@ -97,12 +94,6 @@ export class Session implements SiteConnection {
 
   probe(): void {
     if (this.#stage !== 'new') this.#probes.ask();
-  }
-
-  /** X16. The transaction at this position has written tombstones. */
-  erased(position: Position): void {
-    const before = { log: this.#prefix.head.log, position: position - 1 };
-    if (this.pages.isFollowed) void this.#wire.run(() => this.#horizons?.mark(before));
   }
 
   end(problem?: string): void {
@@ -156,23 +147,10 @@ export class Session implements SiteConnection {
     } else if (message?.kind === 'copies') {
       await this.#recall?.take(message);
       wire.send({ kind: 'returned' });
-    } else if (message?.kind === 'follow' && stage === 'open') await this.#follow();
+    } else if (message?.kind === 'follow' && stage === 'open') pages.follow();
     else if (message?.kind === 'ask')
       for (const token of message.tokens) void wire.run(() => this.#answering.answer(token));
     else wire.fail('the spoke sent a message out of its turn');
-  }
-
-  async #follow(): Promise<void> {
-    const horizons = this.#horizons;
-    const cursor = horizons?.cursor;
-    if (cursor && this.#prefix.documents.hasErasures) {
-      // X16. The next connection has a later cursor, and may still bring old writes.
-      await horizons.mark(cursor);
-      // The spoke has written on meanwhile.
-      void this.#wire.run(() => horizons.mark(cursor));
-    }
-    if (horizons) horizons.cursor = undefined;
-    this.pages.follow();
   }
 
   #checkName(document: DocumentName): DocumentName {
@@ -188,7 +166,6 @@ export class Session implements SiteConnection {
     const shared = collections.map(({ collection }) => collection);
     const writable = shared.filter((collection) => this.scope.get(collection)?.mayWrite);
     this.#stage = 'welcomed';
-    this.#horizons?.load();
     this.#wire.send({
       kind: 'welcome',
       name: this.name,
@@ -220,7 +197,6 @@ export class Session implements SiteConnection {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
     const hasCursor = cursor !== undefined && this.#has(cursor);
-    if (this.#horizons) this.#horizons.cursor = cursor;
     this.#recall ??= Recall.of({ ...this.#writing, site: this.#site });
     this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }
@@ -282,7 +258,7 @@ export class Session implements SiteConnection {
     if (push.deltas.length > pushTransactions) this.#wire.fail('the spoke sent more at once than a hub takes');
     const prefix = this.#prefix;
     const intake = { ...this.#writing, collections: this.#site.hubCollections(), now: timers.now() };
-    const deltas = await turns.inBackground(judged({ ...intake, horizons: this.#horizons }, push));
+    const deltas = await turns.inBackground(judged(intake, push));
     for (const { origin } of deltas) this.#origins.add(origin);
     if (this.#origins.size > origins) this.#wire.fail(`the spoke has more than ${origins} origins: give it a new name`);
     if (!(await turns.inBackground(this.#refusals.makeRoom(deltas))))

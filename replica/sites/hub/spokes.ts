@@ -3,7 +3,6 @@
 import { BadUserInputError } from '../../../common/errors.ts';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
-import { erasedBy } from '../../erasure/tombstones.ts';
 import { isSpokeName, spokeOf } from '../../names/spoke-names.ts';
 import { QueryIndex } from '../../query/live/query-index.ts';
 import { asStored } from '../../query/stored-document.ts';
@@ -91,11 +90,10 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     return session;
   }
 
-  applied({ delta, after, position }: PreparedTransaction): void {
+  applied({ delta, after }: PreparedTransaction): void {
     if (this.#byName.size === 0) return;
     for (const { pages } of this.#byName.get(spokeOf(delta.origin) ?? '') ?? [])
       pages.confirm(delta.origin, delta.number);
-    if (erasedBy(delta.operations)) for (const session of this.#sessions) session.erased(position);
     // S38. The spoke hears of a recall when it connects again.
     for (const { collection, id } of after)
       if (collection === recallsCollection) for (const session of this.#byName.get(id) ?? []) session.end();

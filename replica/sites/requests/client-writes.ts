@@ -33,7 +33,7 @@ export interface OrderedWrite {
 const pathDigits = 16;
 
 /**
- * A spoke's transaction carries the order among its `observed` numbers, which released hubs pass on unread. No origin
+ * A spoke's transaction carries the order among its `observed` numbers. No origin
  * has a colon, so that number covers nothing.
  */
 const orderKeyAt = (spoke: string): string => replicaNameAt(spoke, 'order:');

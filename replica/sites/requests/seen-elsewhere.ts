@@ -72,7 +72,7 @@ export class SeenElsewhere {
     return numbers.size === 0 ? undefined : new SeenElsewhere(numbers);
   }
 
-  /** Released hubs pass these numbers on unread. No origin has a colon, so they cover nothing by themselves. */
+  /** No origin has a colon, so these numbers cover nothing by themselves. */
   asObservedAt(spoke: string): Numbers {
     return new Map(Array.from(this.#numbers, ([key, number]) => [replicaNameAt(spoke, key), number]));
   }

@@ -11,6 +11,7 @@ import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { decodeMessage, encodeMessage, linkFormat } from '../../../replica/sites/messages.ts';
 import { timers } from '../../../replica/store/machine.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
+import { erasesHeader } from '../../../server/sites/hub-settings.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { type HubSite, openHub, type SpokeSite } from '../../servers/sites.ts';
@@ -40,8 +41,12 @@ afterAll(async () => {
 });
 
 /** @returns the open socket, or the status and the text of the refusal */
-function call({ url }: { readonly url: string }, authorization: string): Promise<WebSocket | string> {
-  const socket = new WebSocket(`${url}/link`, { headers: { authorization } });
+function call(
+  { url }: { readonly url: string },
+  authorization: string,
+  more: object = { [erasesHeader]: '1' },
+): Promise<WebSocket | string> {
+  const socket = new WebSocket(`${url}/link`, { headers: { authorization, ...more } });
   onTestFinished(() => socket.terminate());
   return new Promise((resolve) => {
     socket.on('error', ({ message }) => resolve(message));
@@ -141,7 +146,7 @@ describe('S22: a hub', () => {
   });
 
   it('takes the plain offer of compression that a proxy may make in the place of a spoke', async () => {
-    const headers = { authorization: `Bearer ${await hub.tokenOf('store-4')}` };
+    const headers = { authorization: `Bearer ${await hub.tokenOf('store-4')}`, [erasesHeader]: '1' };
     // ws takes false here, but its types do not.
     const perMessageDeflate: object = { clientMaxWindowBits: false };
     const socket = new WebSocket(`${hub.url}/link`, { headers, perMessageDeflate });
@@ -258,4 +263,10 @@ it.each([
   await using _shop = await office.openSpoke('store-7', { system: { logger: ofSpoke } });
 
   for (const logger of [ofHub, ofSpoke]) expect(logger.about('warn: JWT_SECRET signs')).toHaveLength(count);
+});
+
+it('refuses a spoke of a release that takes no part in erasures, and says what to do', async () => {
+  const refusal = await call(hub, `Bearer ${await hub.tokenOf('store-9')}`, {});
+
+  expect(refusal).toMatch(/^426 .*cannot erase documents.*upgrade the spoke/);
 });

@@ -1,8 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, it } from 'vitest';
 import { deciderLimits } from '../../../common/limits/unique-values.ts';
-import { decidesHeader, erasesHeader } from '../../../server/sites/hub-settings.ts';
-import { type ShopOptions, withoutHeaders } from '../../world/hub.ts';
+import type { ShopOptions } from '../../world/hub.ts';
 import { settled, shareWorld } from '../../world/present.ts';
 import { openHeadOffice, withPeople } from '../sites/shops.ts';
 
@@ -241,18 +240,4 @@ it('S46: after a forced hand-over both documents with a value stay, can be edite
   }
   await hub.admin.write('upsert(collection: "orders", document: { _id: "i1", receipt: 2 }) { __typename }');
   expect([await duplicatesAt(hub.admin), await sell(shop.ann, 'isle')]).toEqual([[], 3]);
-});
-
-it('S23: sites that do not both know deciders link, and each gives numbers by itself', async () => {
-  // The handshake of the release 0.1.0 lacks only these headers.
-  await using shop = await openShop('past', { to: [withoutHeaders(hub, decidesHeader, erasesHeader)] });
-  shop.line.cut();
-
-  await sell(hub.ann, 'past', '_id: "p1"');
-  await sell(shop.ann, 'past', '_id: "p2"');
-  shop.line.heal();
-  await settled();
-
-  expect(await receiptsOf(shop.ann, 'past')).toEqual({ p1: 1, p2: 1 });
-  expect([await decidersOf('past'), await register(shop.ann, 'tom')]).toEqual([[], 'FORBIDDEN']);
 });

@@ -217,11 +217,10 @@ it('a migration stops at a document that it would take below the minimum, and na
   expect(await leftOf(other, 'owing')).toBe(0);
 });
 
-it('only a site with a minimum gets its format, and a counter that is below it already can rise', async () => {
+it('a counter that is below its new minimum already can rise', async () => {
   await using other = await openChain({ collections: collectionsWith(undefined, { isLinked: false }) });
   await write(other, create('low', 'left: -3'));
   await settled();
-  expect(other.tideline.replica.status.format).toBeLessThan(minimumFormat);
 
   await other.site.deploy({ collections: collectionsWith(0, { isLinked: false }) });
   const codes = [];
