@@ -28,8 +28,7 @@ export type ExposedSink = {
 export type Exposure = {
   /** The name of `otherCollections` is null. */
   readonly collections: readonly { readonly name: string | null; readonly rules: readonly ExposedRule[] }[];
-  /** Null if the server does not tell them. */
-  readonly sinks: readonly ExposedSink[] | null;
+  readonly sinks: readonly ExposedSink[];
   /** 0 without a history. */
   readonly historyDays: number;
   /** Whether a document that lacks a required field reads its default, also in rules. */

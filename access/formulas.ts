@@ -23,7 +23,7 @@ export type Formula = { readonly words?: string } & (
 
 export const and = (parts: readonly Formula[]): Formula => ({ kind: 'and', parts });
 export const or = (parts: readonly Formula[]): Formula => ({ kind: 'or', parts });
-export const fact = (words: string): Formula => ({ kind: 'fact', words });
+const fact = (words: string): Formula => ({ kind: 'fact', words });
 
 export const everybody = and([]);
 export const nobody = or([]);

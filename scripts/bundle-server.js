@@ -66,7 +66,7 @@ function publishedEntries() {
   const { exports, bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const named = [...Object.values(exports), ...Object.values(bin)];
   const paths = named.flatMap((path) => /^(?:\.\/)?dist\/(?!clients\/|testing\/)(.*)/.exec(path)?.[1] ?? []);
-  return [...paths, 'server/main.js', 'cli/dev/server-main.js', 'scripts/main.js'];
+  return [...paths, 'server/main.js', 'cli/dev/server-main.js'];
 }
 
 /** @returns compiled paths. `ofTesting` has the modules of the server that testing/ imports itself */

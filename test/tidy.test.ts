@@ -104,14 +104,9 @@ describe('files', () => {
       .map((path) => path.replace(/^(?:\.\/)?dist\/(.*)\.js$/, '$1.ts'));
     const entries = product.filter(
       ({ path }) =>
-        [
-          ...published,
-          'server/main.ts',
-          'cli/dev/server-main.ts',
-          'scripts/main.ts',
-          'collections.ts',
-          'vitest.config.ts',
-        ].includes(path) ||
+        [...published, 'server/main.ts', 'cli/dev/server-main.ts', 'collections.ts', 'vitest.config.ts'].includes(
+          path,
+        ) ||
         isBeside({ path }) ||
         commands.includes(path) ||
         byPath.get('.ci/run')?.text.includes(path),

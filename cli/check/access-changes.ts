@@ -112,7 +112,6 @@ function historyChanges({ plural, was, is }: Compared, formerDays: number, days:
 }
 
 function sinkChanges({ sinks: before }: Exposure, { sinks: after }: Exposure): readonly Change[] {
-  if (before === null || after === null) return [];
   const formerByName = new Map(before.map((sink) => [sink.name, sink]));
   return after
     .filter(leavesServer)

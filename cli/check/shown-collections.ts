@@ -61,7 +61,7 @@ export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[]
   return [...collections, ...own];
 }
 
-/** Many apps have a `createJob` of their own. The generated one then has another name, unless the server is older. */
+/** Many apps have a `createJob` of their own. The generated one then has another name. */
 const isOwnCreation = ({ name, args }: GraphQLField<unknown, unknown>, root: GraphQLObjectType): boolean =>
   name.startsWith('create') && root.name === 'Mutation' && !String(args[0]?.type).endsWith('CreateInput!');
 

@@ -21,21 +21,10 @@ export interface Migration {
 }
 
 const mutation = /* GraphQL */ `
-  mutation Migrate($collection: String!, $ids: [ID!]!) {
-    migrateDocuments(collection: $collection, ids: $ids) { _id problem }
-  }
-`;
-
-/** These are texts of their own, because older servers lack the arguments. */
-const warningMutation = /* GraphQL */ `
-  mutation Migrate($collection: String!, $ids: [ID!]!) {
-    migrateDocuments(collection: $collection, ids: $ids, warnings: true) { _id problem isWarning clearedFields }
-  }
-`;
-
-const defaultsMutation = /* GraphQL */ `
-  mutation StoreDefaults($collection: String!, $ids: [ID!]!) {
-    migrateDocuments(collection: $collection, ids: $ids, defaults: true) { _id problem }
+  mutation Migrate($collection: String!, $ids: [ID!]!, $defaults: Boolean!) {
+    migrateDocuments(collection: $collection, ids: $ids, defaults: $defaults, warnings: true) {
+      _id problem isWarning clearedFields
+    }
   }
 `;
 
@@ -44,46 +33,34 @@ const answerType = z.object({
     z.object({
       _id: z.string(),
       problem: z.string().nullable(),
-      isWarning: z.boolean().optional(),
-      clearedFields: z.array(z.string()).default([]),
+      isWarning: z.boolean(),
+      clearedFields: z.array(z.string()),
     }),
   ),
 });
 
 /** @throws {RefusedError} the collection reads no defaults @throws {UnusableServerError} */
 export async function checkDefaults(server: Server, collection: string): Promise<void> {
-  await server.ask(defaultsMutation, { collection, ids: [] }, { dryRun: true });
+  await server.ask(mutation, { collection, ids: [], defaults: true }, { dryRun: true });
 }
 
 /** @param progress is updated, also if the work fails @throws {RefusedError} @throws {UnusableServerError} */
 export async function migrateAll(migration: Migration, progress: Progress): Promise<void> {
-  const query = await mutationFor(migration);
   await writeBatches({ ...migration, where: undefined, onProgress() {} }, progress, async (ids) => {
-    const changed = await migrateBatch(migration, query, ids);
+    const changed = await migrateBatch(migration, ids);
     migration.onBatch(ids.length);
     return changed;
   });
-}
-
-async function mutationFor({ server, collection, storesDefaults }: Migration): Promise<string> {
-  if (storesDefaults) return defaultsMutation;
-  try {
-    await server.ask(warningMutation, { collection, ids: [] }, { dryRun: true });
-    return warningMutation;
-  } catch (error) {
-    // Any other cause than an older server refuses the first batch too.
-    if (error instanceof RefusedError) return mutation;
-    throw error;
-  }
 }
 
 /**
  * A unique key or `beforeCommit` refuses a whole transaction, so halves find the documents that cause it.
  * @returns the number of changed documents
  */
-async function migrateBatch(migration: Migration, query: string, ids: readonly unknown[]): Promise<number> {
-  const { server, collection, isDryRun, onProblem, onWarning, onCleared } = migration;
-  const send = (some: readonly unknown[]) => server.ask(query, { collection, ids: some }, { dryRun: isDryRun });
+async function migrateBatch(migration: Migration, ids: readonly unknown[]): Promise<number> {
+  const { server, collection, isDryRun, storesDefaults: defaults = false, onProblem, onWarning, onCleared } = migration;
+  const send = (some: readonly unknown[]) =>
+    server.ask(mutation, { collection, ids: some, defaults }, { dryRun: isDryRun });
   try {
     const listed = answerType.parse(await send(ids)).migrateDocuments;
     for (const { _id, problem, isWarning, clearedFields } of listed) {
@@ -101,7 +78,7 @@ async function migrateBatch(migration: Migration, query: string, ids: readonly u
       return 0;
     }
     const half = Math.ceil(ids.length / 2);
-    const changed = await migrateBatch(migration, query, ids.slice(0, half));
-    return changed + (await migrateBatch(migration, query, ids.slice(half)));
+    const changed = await migrateBatch(migration, ids.slice(0, half));
+    return changed + (await migrateBatch(migration, ids.slice(half)));
   }
 }

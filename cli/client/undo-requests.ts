@@ -43,9 +43,8 @@ export interface Search {
 
 const fieldsOf = memoized(builtInFields);
 
-/** Names `whole` only if it is asked for, as an older server lacks the argument. */
-const undoing = (field: string, { whole }: Asked) => `mutation ($transaction: ID!, $collection: String, $first: Int) {
-  ${field}(transaction: $transaction, collection: $collection, first: $first${whole ? ', whole: true' : ''}) {
+const undoing = (field: string) => `mutation ($transaction: ID!, $collection: String, $first: Int, $whole: Boolean!) {
+  ${field}(transaction: $transaction, collection: $collection, first: $first, whole: $whole) {
     restored skipped { collection id path reason } skippedCount cascades
     counts { collection created updated removed } samples { collection id before after }
   }
@@ -60,15 +59,15 @@ const listing = (field: string) => `query ($since: DateTime!, $subject: String, 
 
 /** A removal is small, but its documents may be too large for one transaction. */
 export async function* undoInParts(server: Server, asked: Asked, dryRun: boolean): AsyncGenerator<Report, undefined> {
-  const mutation = undoing((await fieldsOf(server))('mutation', 'undoDocuments'), asked);
-  const { transaction, collection, whole } = asked;
+  const mutation = undoing((await fieldsOf(server))('mutation', 'undoDocuments'));
+  const { transaction, collection, whole = false } = asked;
   let first: number | undefined;
   for (let isWhole = false; !isWhole;) {
     try {
       // Without a key, a repetition after a lost answer would report nothing restored.
       const extensions = dryRun ? { dryRun } : { idempotencyKey: randomUUID() };
       const report = reportType.parse(
-        (await server.ask(mutation, { transaction, collection, first }, extensions)).undoDocuments,
+        (await server.ask(mutation, { transaction, collection, first, whole }, extensions)).undoDocuments,
       );
       isWhole = report.restored !== first;
       yield { ...report, isWhole };

@@ -49,7 +49,7 @@ export const command = new Command('check')
         ...genericChanges(before, after),
       ];
       const deployed = await deployedDefinitions(server, warn);
-      const ofAccess = await deployedAccessChanges(server, before, deployed, definitions);
+      const ofAccess = await deployedAccessChanges(server, deployed, definitions);
       const found = [
         ...(ofAccess ?? []),
         ...withOptionChanges(shown, deployed, definitions),
@@ -78,14 +78,11 @@ const warn = (warning: string): void => console.log(`Warning: ${warning}.\n`);
 /** Undefined if the server does not tell its rules. */
 async function deployedAccessChanges(
   server: Server,
-  schema: GraphQLSchema,
   deployed: Deployed | undefined,
   definitions: Definitions,
 ): Promise<readonly Change[] | undefined> {
-  const exposure = await deployedExposure(server, schema, warn);
+  const exposure = await deployedExposure(server, warn);
   if (exposure === undefined) return undefined;
-  if (exposure.sinks === null && definitions.sinks?.length)
-    warn('feeds and webhooks were not compared: upgrade the server with its present definitions first');
   return accessChanges(exposure, deployed ?? new Map(), definitions);
 }
 

@@ -1,4 +1,4 @@
-/** The running server to back up. Earlier versions answer all but `store`: people back up before they restart. */
+/** The running server to back up. */
 import * as z from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
 import { printable } from '../../common/printable.ts';
@@ -12,7 +12,7 @@ import { tokenHeader } from '../../uploads/http/handler-options.ts';
 export class StoreNotSent extends Error {}
 
 const noRoute =
-  'it is older, has no DATA_DIR, or a proxy does not pass /backup on. Run this command on a machine that has a data folder, with the environment of its server';
+  'it has no DATA_DIR, or a proxy does not pass /backup on. Run this command on a machine that has a data folder, with the environment of its server';
 
 export class BackupSource {
   readonly url: string;

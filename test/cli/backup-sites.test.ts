@@ -50,13 +50,13 @@ function backUpTo(target: string, url: string, environment: Environment, given: 
   return backUp(target, { ...options, server, configuration, waitMilliseconds: 30_000, ...given });
 }
 
-/** Meets a server as if it had no route for backups, like the released ones. */
+/** Meets a server as if a proxy did not pass the route for backups on. */
 class WithoutRoute extends BackupSource {
   override async store(): Promise<never> {
-    throw new StoreNotSent('it is older');
+    throw new StoreNotSent('it is hidden');
   }
 }
-const released = (url: string) => ({ server: new WithoutRoute(`${url}/graphql`, ADMIN_SECRET, options.signal) });
+const withoutRoute = (url: string) => ({ server: new WithoutRoute(`${url}/graphql`, ADMIN_SECRET, options.signal) });
 
 async function verify(target: string, name?: string) {
   using place = await openPlace(target);
@@ -169,12 +169,17 @@ describe('an embedded site', () => {
     await using other = await openServer();
     const stranger = new BackupSource(`${server.url}/graphql`, undefined, options.signal);
     const cases: readonly (readonly [url: string, Environment, Partial<BackupOptions>, RegExp])[] = [
-      [other.url, own, released(other.url), /^--url: .* serves another site/],
-      [twin.url, own, released(twin.url), /^--url: .* serves another site/],
+      [other.url, own, withoutRoute(other.url), /^--url: .* serves another site/],
+      [twin.url, own, withoutRoute(twin.url), /^--url: .* serves another site/],
       [`http://127.0.0.1:${await freePort()}`, own, {}, /^--url: .* cannot be reached .*ECONNREFUSED/],
-      [server.url, { DATA_DIR: join(scratch, 'nowhere') }, released(server.url), /^--url: .* sends no copy .* older$/],
-      [server.url, { ...own, NAMESPACE: 'b' }, released(server.url), /^NAMESPACE/],
-      [server.url, { ...own, REDIS_URL: 'redis://127.0.0.1:1' }, released(server.url), /^REDIS_URL: .* embedded/],
+      [
+        server.url,
+        { DATA_DIR: join(scratch, 'nowhere') },
+        withoutRoute(server.url),
+        /^--url: .* sends no copy .* hidden$/,
+      ],
+      [server.url, { ...own, NAMESPACE: 'b' }, withoutRoute(server.url), /^NAMESPACE/],
+      [server.url, { ...own, REDIS_URL: 'redis://127.0.0.1:1' }, withoutRoute(server.url), /^REDIS_URL: .* embedded/],
       [server.url, own, { server: stranger }, /^ADMIN_SECRET/],
     ];
 
@@ -298,7 +303,7 @@ describe('a site in Redis', () => {
     expect(await backUpTo(target, a.url, own)).toMatchObject({ files: 2, gaps: [] });
 
     expect(await restoredFiles(target)).toEqual(['at a', 'at b']);
-    expect(await backUpTo(target, a.url, own, released(a.url))).toMatchObject({ files: 2, copied: 0 });
+    expect(await backUpTo(target, a.url, own, withoutRoute(a.url))).toMatchObject({ files: 2, copied: 0 });
   });
 
   it('says what a replica that is cut off lacks, and backs up what it has if that is allowed', async () => {
@@ -308,7 +313,7 @@ describe('a site in Redis', () => {
     await write(b, 'during the cut');
 
     await expect(backUpTo(target, a.url, own, { waitMilliseconds: 0 })).rejects.toThrow('Redis cannot be asked');
-    await expect(backUpTo(target, a.url, own, { waitMilliseconds: 0, ...released(a.url) })).rejects.toThrow(
+    await expect(backUpTo(target, a.url, own, { waitMilliseconds: 0, ...withoutRoute(a.url) })).rejects.toThrow(
       'lacks the last 2 transactions',
     );
     await write(a, 'journaled');

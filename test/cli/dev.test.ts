@@ -98,11 +98,6 @@ describe('npx tideline print-schema', () => {
   });
 });
 
-it('runs through the links that npx and npm link made to the command of an earlier release', async () => {
-  const { stdout } = await promisify(execFile)(join(root, 'dist/scripts/main.js'), ['--help']);
-  expect(stdout).toMatch(/^Usage: tideline /);
-});
-
 describe('changes of a schema', () => {
   it('are listed by field, argument and value, and breaking ones are marked', () => {
     const before = 'type Query { a: Int, b(c: Int): Color, d: Int } enum Color { RED }';

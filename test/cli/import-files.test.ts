@@ -314,8 +314,6 @@ function flagsAfter(label: string, said: readonly string[]): Partial<FileImport>
 }
 
 it.each([
-  ['0.1.0', { 'Net, EUR': 3.17, part: 1.1, qty: 'n/a', paid: 'true' }],
-  ['0.2.0', { 'Net, EUR': '3,17', part: '1.10', qty: null, paid: true }],
   ['booleans', { 'Net, EUR': 3.17, part: 1.1, qty: null, paid: true }],
   ['text', { 'Net, EUR': '3,17', part: '1.10', qty: 'n/a', paid: 'true' }],
 ])('stops at the doubtful columns of an empty collection, and gives all flags for %s', async (label, first) => {
@@ -330,15 +328,6 @@ it.each([
   expect((await stored(collection))[0]).toEqual({ _id: '1', ...first, kg: 2.5 });
 });
 
-it('gives a release no line of its own if it read the columns as one of the two answers does', async () => {
-  const { said } = await importText('two_answers', '_id,qty\n1,5\n2,n/a\n');
-
-  expect(said.join('\n').split('\n').slice(1)).toEqual([
-    '  as in 0.2.0, for numbers or booleans: --values qty',
-    '  as in 0.1.0, for text: --text qty',
-  ]);
-});
-
 it('repeats the columns that a flag names already, as only its last use counts', async () => {
   const { said } = await importText('halves', nightly, { values: ['price'] });
 
@@ -346,7 +335,7 @@ it('repeats the columns that a flag names already, as only its last use counts',
 });
 
 it.each<[string, string | Buffer, object, Partial<FileImport>?]>([
-  ['text in both releases', 'a,n\n"3,17",1\nn/a,1', { a: '3,17' }],
+  ['doubtful in two ways', 'a,n\n"3,17",1\nn/a,1', { a: '3,17' }],
   ['named as versions', 'version,n\n1.10,1', { version: '1.10' }],
   ['in a workbook', workbookOf({ A: [['a'], [5], ['n/a']] }), { a: 5 }],
   ['beside one with the text flag', 'a,n\n5,1\nn/a,1', { a: 5, n: '1' }, { text: ['n'] }],

@@ -46,8 +46,8 @@ interface ColumnOptions {
   readonly holdsText: boolean;
   /** Whether the user says that it holds numbers or booleans. */
   readonly holdsValues: boolean;
-  /** Whether the import may be a job of release 0.1.0, which guessed other kinds than its successor. */
-  readonly mayBeOlderJob: boolean;
+  /** Whether a doubtful kind stops the import with a question, instead of a guess with a warning. */
+  readonly asksForKind: boolean;
   readonly usualMarks: readonly DecimalMark[];
 }
 
@@ -188,7 +188,7 @@ export class Column {
 
   /**
    * Decides on the kind of a column without a definition. If its cells allow two kinds, the stored values decide.
-   * Otherwise cells that may be something else than numbers stay text, unless an older job may expect another kind.
+   * Otherwise cells that may be something else than numbers stay text, unless the user is asked.
    * @returns what the user must decide
    */
   async settleKind(provenMarks: ReadonlySet<DecimalMark>): Promise<OpenKind | undefined> {
@@ -198,7 +198,7 @@ export class Column {
     const open = this.#openKind(lookalike);
     const stored = open && (await storedKindAt(this.#given.stored, path));
     if (stored === 'values' && lookalike?.isLikely) return open;
-    if (stored === undefined && this.#isDisputed(open, lookalike)) return open;
+    if (stored === undefined && open && this.#options.asksForKind && !this.#isSurelyText(lookalike)) return open;
     if (stored === 'text' || !this.#hasValues) this.#keepText();
     else if (stored === undefined && lookalike !== undefined) {
       const { cell, other, mark } = lookalike;
@@ -230,19 +230,13 @@ export class Column {
   #openKind(lookalike: Lookalike | undefined): OpenKind | undefined {
     const example = lookalike ?? this.#missing;
     if (example === undefined || !this.#hasValues) return undefined;
-    return {
-      name: this.heading.name,
-      cell: example.cell,
-      older: this.#missing === undefined ? 'values' : 'text',
-      newer: lookalike === undefined ? 'values' : 'text',
-    };
+    return { name: this.heading.name, cell: example.cell };
   }
 
-  /** Whether either kind would harm the jobs of one release. No job wants its version 1.10 to be 1.1. */
-  #isDisputed(open: OpenKind | undefined, lookalike: Lookalike | undefined): boolean {
-    if (open === undefined || !this.#options.mayBeOlderJob) return false;
-    const wasWrong = lookalike?.other === 'a version' && namesVersions(open.name);
-    return open.older !== open.newer && !wasWrong;
+  /** Whether a second sign speaks for text: a cell like `n/a`, or the name of a column of versions. */
+  #isSurelyText(lookalike: Lookalike | undefined): boolean {
+    if (lookalike === undefined) return false;
+    return this.#missing !== undefined || (lookalike.other === 'a version' && namesVersions(this.heading.name));
   }
 
   #markBy({ shownMarks, provenMarks, hasComma }: Evidence): DecimalMark | undefined {

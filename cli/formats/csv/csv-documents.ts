@@ -66,14 +66,14 @@ function withColumns(table: Table, reading: Reading): ColumnTable {
   const id = reading.idField === undefined ? undefined : named('--id', reading.idField, plain);
   const texts = new Set(reading.text?.map((name) => named('--text', name)));
   const values = new Set(reading.values?.map((name) => named('--values', name)));
-  // Release 0.1.0 read no workbook, and had no --text.
-  const mayBeOlderJob = reading.isUnattended === true && table.dialect !== undefined && reading.text === undefined;
+  // The cells of a workbook have kinds, and a user who gives --text has named the columns of text.
+  const asksForKind = reading.isUnattended === true && table.dialect !== undefined && reading.text === undefined;
   const columns = headings.map((heading) => {
     if (heading === undefined) return undefined;
     const holdsText = texts.has(heading);
     const holdsValues = values.has(heading);
     if (holdsText && holdsValues) throw new Error(`--text and --values both name ${shown(heading.name)}: choose one`);
-    return new Column(heading, reading, { isId: heading === id, holdsText, holdsValues, mayBeOlderJob, usualMarks });
+    return new Column(heading, reading, { isId: heading === id, holdsText, holdsValues, asksForKind, usualMarks });
   });
   return { ...table, columns, id: id && columns[headings.indexOf(id)], isNumbered: false };
 }

@@ -1,6 +1,6 @@
 /**
  * Decides on a column without a definition that may hold text or other values, such as `3,17`, or `5` beside `n/a`.
- * Releases differ on such columns, so an import that runs again and again keeps the kind that it has stored.
+ * An import that runs again and again keeps the kind that it has stored.
  * If no stored value decides, the user does.
  */
 import { printable } from '../../../common/printable.ts';
@@ -18,10 +18,6 @@ export interface OpenKind {
   readonly name: string;
   /** The cell that allows both kinds. */
   readonly cell: string;
-  /** What release 0.1.0 made of the column. */
-  readonly older: Kind;
-  /** What release 0.2.0 made of the column. */
-  readonly newer: Kind;
 }
 
 /** @returns undefined if the field has both kinds, or neither */
@@ -40,31 +36,21 @@ const isNumberOrBoolean = (value: unknown): boolean =>
 export const nameInFlag = (name: string): string => name.replaceAll(',', '');
 
 /** The flags of one answer. They repeat the names that the user gave, as a flag counts only once. */
-function flagsFor(columns: readonly OpenKind[], given: Reading, kindOf: (column: OpenKind) => Kind): string {
+function flagsFor(columns: readonly OpenKind[], given: Reading, answer: Kind): string {
   const flags = (['values', 'text'] as const).flatMap((kind) => {
-    const added = columns.filter((column) => kindOf(column) === kind).map(({ name }) => nameInFlag(name));
+    const added = kind === answer ? columns.map(({ name }) => nameInFlag(name)) : [];
     const names = [...(given[kind] ?? []), ...added];
     return names.length === 0 ? [] : `--${kind} ${quoted(names.join())}`;
   });
   return flags.join(' ');
 }
 
-/** One question for all columns. An earlier release gets a line only if it read them in a third way. */
+/** One question for all columns. */
 export function questionOfKinds(columns: readonly OpenKind[], given: Reading): string {
-  const labelsByFlags = new Map<string, readonly string[]>();
-  const offer = (label: string, kindOf: (column: OpenKind) => Kind) => {
-    const flags = flagsFor(columns, given, kindOf);
-    labelsByFlags.set(flags, [label, ...(labelsByFlags.get(flags) ?? [])]);
-  };
-  offer('for numbers or booleans', () => 'values');
-  offer('for text', () => 'text');
-  if (given.isUnattended) {
-    offer('as in 0.1.0', ({ older }) => older);
-    offer('as in 0.2.0', ({ newer }) => newer);
-  }
   const examples = columns.map(({ name, cell }) => `${printable(name)} has ${shown(cell)}`);
   return [
     `${examples.join(', ')}: such a column may hold text or not, and no stored value decides. Say which:`,
-    ...Array.from(labelsByFlags, ([flags, labels]) => `  ${labels.join(', ')}: ${flags}`),
+    `  for numbers or booleans: ${flagsFor(columns, given, 'values')}`,
+    `  for text: ${flagsFor(columns, given, 'text')}`,
   ].join('\n');
 }

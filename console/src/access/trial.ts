@@ -4,7 +4,6 @@ import type { ViewedUser } from '../api/api.tsx';
 import type { Answer, Api } from '../api/client.ts';
 import { tryCreate, tryRead, tryRemove, tryUpdate } from './operations.ts';
 import { objectIn } from './principal.ts';
-import { sendTrial } from './send-trial.ts';
 
 export const actions = ['read', 'create', 'update', 'remove', 'graphql'] as const;
 export const changes = ['set', 'increment', 'add', 'discard', 'remove'] as const;
@@ -120,6 +119,8 @@ export async function attempt(
   definition: ShownDefinition | null | undefined,
 ): Promise<Outcome> {
   const { action, collection, id } = trial;
+  const send: Api['send'] = (operation, variables) =>
+    api.send(operation, variables, { extensions: { viewAs: user, dryRun: true, causality: false } });
   const outcomeOf = <Result>({ data, errors, extensions }: Answer<Result>, isDone = (_: Result) => true): Outcome => {
     // The server sends this shape.
     const decisions = (extensions?.access ?? []) as readonly Decision[];
@@ -128,19 +129,16 @@ export async function attempt(
     const response = { ...(shown && { errors: shown }), ...(data !== undefined && { data }) };
     return { trial, user, decisions, response, kind: kindOf(decisions, errors, data != null && isDone(data)) };
   };
-  if (action === 'read')
-    return outcomeOf(await sendTrial(api, user, tryRead, { collection, id }), ({ document }) => document !== null);
+  if (action === 'read') return outcomeOf(await send(tryRead, { collection, id }), ({ document }) => document !== null);
   if (action === 'remove')
-    return outcomeOf(await sendTrial(api, user, tryRemove, { collection, id }), ({ remove }) => remove.ids.length > 0);
+    return outcomeOf(await send(tryRemove, { collection, id }), ({ remove }) => remove.ids.length > 0);
   if (action === 'update')
-    return outcomeOf(
-      await sendTrial(api, user, tryUpdate, { collection, id, operations: [updateOf(trial, definition)] }),
-    );
+    return outcomeOf(await send(tryUpdate, { collection, id, operations: [updateOf(trial, definition)] }));
   if (action === 'create') {
     const fields = { ...objectIn(trial.fields), ...(id !== '' && { _id: id }) };
-    return outcomeOf(await sendTrial(api, user, tryCreate, { collection, fields }));
+    return outcomeOf(await send(tryCreate, { collection, fields }));
   }
-  return outcomeOf(await sendTrial(api, user, { text: trial.query }, objectIn(trial.variables)));
+  return outcomeOf(await send({ text: trial.query }, objectIn(trial.variables)));
 }
 
 function kindOf(decisions: readonly Decision[], errors: Answer<unknown>['errors'], isDone: boolean): Outcome['kind'] {

@@ -59,10 +59,7 @@ describe('the access page', () => {
 
     await choose(page, 'GraphQL');
     await field(page, 'Query or mutation').fill('{ user(id: "ann") { name email } }');
-    const sent = page.waitForRequest((request) => request.postData()?.includes('"dryRun":true') === true);
     await page.keyboard.press('Control+Enter');
-    // Servers that would ignore dryRun lack this field, and so refuse the document.
-    expect((await sent).postDataJSON()).toMatchObject({ query: expect.stringContaining('accessRules') });
     expect(await verdict(page, 'Allowed, with parts hidden')).toContain("Not met: _id = claim('sub').");
 
     await choose(page, 'Anonymous');
