@@ -29,3 +29,16 @@ it('P83, P84: a site adopts the next format once all replicas read it, and then 
   await using again = await open('b', nextReads);
   expect(Object.keys(readAll(again, 'cars')).sort()).toEqual(['one', 'two']);
 });
+
+it('refuses to start beside a replica that cannot read the base format, and leaves the site as it is', async () => {
+  await using redis = await startRedis();
+  // Its heartbeats are ten times as frequent, so that the new replica hears one even on a busy machine.
+  const reads: FormatRange = [firstFormat, baseFormat - 1];
+  await using older = await openOnRedis({ url: redis.url, name: 'older', path: undefined, timing: fast, reads });
+
+  const opening = openOnRedis({ url: redis.url, name: 'new', path: undefined, timing: { heartbeatMilliseconds: 200 } });
+
+  await expect(opening).rejects.toThrow(/cannot read site format \d+: older\..*stop all replicas/);
+  await upsert(older, 'cars', { _id: 'one' });
+  expect(older.replica.siteFormat).toBe(baseFormat - 1);
+});
