@@ -57,7 +57,6 @@ export function isWrittenAfter(root: DocumentNode, path: Path, otherKey: string)
 
 export const sourceOf = ({ path, stamp: { origin, number } }: LiveEntry): Source => ({ path, origin, number });
 
-/** M42. The value is default data wherever its backfill is left out. */
 export const stampedSet = (value: Value, backfill: Backfill): StampedSet => ({
   kind: 'set',
   path: backfill.path,

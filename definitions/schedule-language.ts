@@ -2,23 +2,16 @@
  * The language of schedules, which run own code at fixed times: docs/guide/schedules.md.
  * The function only creates plain data; definitions/check-schedules.ts checks it.
  */
-import type { WithAdded } from '../common/added-members.ts';
-import type { Sources, Writer } from './extension.ts';
+import type { Sources } from './extension.ts';
 import type { JobTools } from './job-tools.ts';
 import type { RunsAt } from './runs-at.ts';
 
 /** Ties a schedule to the collections of its file; no value has it. */
 declare const collectionsOf: unique symbol;
 
-export interface ScheduleTools<Collections extends Sources>
-  extends WithAdded<Omit<JobTools<Collections>, 'transaction'>, 'count' | 'erase' | 'endSessions'> {
+export interface ScheduleTools<Collections extends Sources> extends JobTools<Collections> {
   /** The time for which it runs, the same in each attempt: `2026-02-28T03:00:00.000Z`. */
   readonly dueAt: string;
-  /** @see JobTools.transaction */
-  transaction<Result>(
-    run: (writer: WithAdded<Writer<Collections>, 'find' | 'count'>) => Result,
-    name?: string,
-  ): Promise<Result | undefined>;
 }
 
 export interface ScheduleOptions {
@@ -44,6 +37,6 @@ export interface ScheduleSource<Collections extends Sources = Sources> {
  */
 export const schedule = <Collections extends Sources>(
   pattern: string,
-  run: (tools: JobTools<Collections> & ScheduleTools<Collections>) => unknown,
+  run: (tools: ScheduleTools<Collections>) => unknown,
   options?: ScheduleOptions,
 ): ScheduleSource<Collections> => ({ kind: 'schedule', pattern, run, options });

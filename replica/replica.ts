@@ -1,6 +1,5 @@
 /** The interface of a replica of the document store, for the folders above. */
 
-import type { WithAdded } from '../common/added-members.ts';
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult } from './crdt/delta.ts';
 import type { Write } from './crdt/written-paths.ts';
@@ -150,35 +149,11 @@ export interface ShownKeys {
   watch(client: string, listener: KeyListener): Disposable;
 }
 
-export interface Replica extends WithAdded<WholeReplica, Exclude<keyof WholeReplica, FirstMember>> {}
-
-/** The members that the type has had in every release. */
-type FirstMember =
-  | 'id'
-  | 'status'
-  | 'counters'
-  | 'watchStatus'
-  | 'ready'
-  | 'token'
-  | 'read'
-  | 'begin'
-  | 'beginOnce'
-  | 'commit'
-  | 'writesBy'
-  | 'waitFor'
-  | 'live'
-  | 'prepareLive'
-  | 'liveAggregate'
-  | 'prepareLiveAggregate'
-  | 'changes'
-  | 'transactions'
-  | 'close';
-
-export interface WholeReplica {
+export interface Replica {
   /** The replica's origin: name, a dot, eight random characters. */
   readonly id: string;
   readonly status: ReplicaStatus;
-  /** `status.format`, cheap enough for each answer. */
+  /** `status.format`, without the cost of the whole status. */
   readonly siteFormat: number;
   readonly counters: ReplicaCounters;
   /** The indexes of a collection, whole or not. @throws {StoreUnavailableError} before it is ready */
@@ -295,9 +270,6 @@ export interface WholeReplica {
 
   /** A page of the changes since a token. @throws {BadUserInputError} `after` is not a token */
   changes(request: ChangesRequest): Steps<ChangesPage>;
-
-  /** @deprecated Does nothing: `changes` needs no preparation. */
-  prepareChanges(collection: string): Steps<void>;
 
   /** Undefined if recent history does not reach back to the position. The caller must dispose of it. */
   past(collections: readonly string[], since: number): (Past & Disposable) | undefined;

@@ -1,6 +1,5 @@
 /** One mutation operation as a transaction: requests that run now over a private view, and again at commit. */
 
-import type { WithAdded } from '../common/added-members.ts';
 import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import type { DocumentName, Intent } from './crdt/delta.ts';
@@ -119,19 +118,14 @@ export interface Errand {
 export interface Undoing {
   /** The transaction that is taken back. The completion of a removal has none (H35). */
   readonly undoes?: string;
-  /** H24. For an older hub, which skips the originals of the operations. */
+  /** H24. The time and the client that the undo's writes are stamped with. */
   readonly earlier: Earlier;
   /** The error that the client gets if a restored value is taken. */
   explain?(error: NotUniqueError): Error;
 }
 
 /** Reads and writes the transaction's private view. Reads include its own writes. */
-export interface DocumentWriter extends WithAdded<WholeWriter, Exclude<keyof WholeWriter, FirstMember | 'sight'>> {}
-
-/** The members of the type's first release. */
-type FirstMember = keyof DocumentReader | 'stored' | 'upsert' | 'update' | 'remove' | 'evict';
-
-export interface WholeWriter extends DocumentReader {
+export interface DocumentWriter extends DocumentReader {
   /** The time of this run. Its writes get it, unless they were made earlier. */
   readonly time: Time;
   /** Whether the transaction was made earlier. */

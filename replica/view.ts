@@ -1,10 +1,7 @@
 /** A read view: shows one version from beginning to end, also while a resolver awaits. */
-import type { WithAdded } from '../common/added-members.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 
-export interface View extends WithAdded<WholeView, 'changedIds'> {}
-
-export interface WholeView extends DocumentReader, Disposable {
+export interface View extends DocumentReader, Disposable {
   /** The token of the version that the view shows. */
   readonly token: string;
   /** At least the documents of a collection that have changed since this version. */

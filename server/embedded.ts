@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { WithAdded } from '../common/added-members.ts';
 import { ConfigurationError, FolderInUseError } from '../common/errors.ts';
 import { answerError } from '../common/http/answers.ts';
 import type { Logger } from '../common/logger.ts';
@@ -39,9 +38,7 @@ export interface TidelineOptions extends Omit<SettingOptions, 'blobStore'>, Serv
   readonly logger?: Logger | undefined;
 }
 
-export interface EmbeddedTideline extends WithAdded<OpenedTideline, 'drain' | 'reauthenticate' | 'setTimeouts'> {}
-
-interface OpenedTideline {
+export interface EmbeddedTideline {
   /** Answers requests of node:http, and of what is built on it. Nothing may have read their bodies. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => void;
   /** Opens WebSockets: a listener for the event `upgrade` of the server. */
@@ -71,11 +68,7 @@ interface OpenedTideline {
  * @throws {DefinitionError}
  * @throws {TidelineError} if the start fails; nothing stays open
  */
-export async function createTideline({
-  collections,
-  logger,
-  ...options
-}: TidelineOptions): Promise<Required<EmbeddedTideline>> {
+export async function createTideline({ collections, logger, ...options }: TidelineOptions): Promise<EmbeddedTideline> {
   try {
     const unknown = unknownOptions(options);
     if (unknown.length > 0) throw new ConfigurationError(unknown);

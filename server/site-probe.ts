@@ -1,6 +1,6 @@
 /**
  * V181. Answers the probes of a client with a list of addresses. A probe is a query for `__typename` with the further
- * parameter `site`, so a server of an earlier release answers it too.
+ * parameter `site`.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Principal } from '../access/principal.ts';

@@ -17,7 +17,7 @@ import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../../replica/crdt/writes.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import type { CounterPaths, WholeWriter } from '../../replica/transaction.ts';
+import type { CounterPaths, DocumentWriter } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 
@@ -98,7 +98,7 @@ class TrialWriter extends GuardedWriter {
 }
 
 /** Documents to try actions on: a write returns what would come to be, and changes nothing. */
-export class SampleDocuments implements WholeWriter {
+export class SampleDocuments implements DocumentWriter {
   readonly isEarlier = false;
   readonly time = 0;
   readonly #byCollection = new Map<string, Map<string, StoredDocument>>();

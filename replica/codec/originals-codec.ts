@@ -1,4 +1,4 @@
-/** H24. The originals of an undo or a completion. They are a field of its frame, which an older hub skips. */
+/** H24. The originals of an undo or a completion. They are a field of its frame. */
 import type { DocumentOperations, WireOperation } from '../crdt/delta.ts';
 import { isMark, isSameOriginal, type Original } from '../crdt/originals.ts';
 import { memoryOf } from '../values/memory-costs.ts';

@@ -126,11 +126,6 @@ export class MapNode extends Stamp implements DocumentNode, DocumentState {
     return this.unusual?.presence?.length !== 0;
   }
 
-  /** @deprecated The map itself has these members. */
-  get children(): Pick<MapNode, 'get' | 'size' | 'keys'> & Iterable<[string, DocumentNode]> {
-    return this;
-  }
-
   /** True if the map has presence, every child is live, and nothing is default data. */
   get isUsual(): boolean {
     return this.unusual === undefined;

@@ -195,11 +195,6 @@ export class Turns {
     return now >= this.#endsAt;
   }
 
-  /** Whether other work keeps the event loop busy. @deprecated It is kept for programs that read it. */
-  get isStretched(): boolean {
-    return this.#milliseconds > this.#options.milliseconds;
-  }
-
   /** L89. Whether events wait for their execution. */
   get hasWaitingEvents(): boolean {
     return this.#waiting.events.size > 0;

@@ -30,7 +30,6 @@ import type {
   OtherSites,
   Replica,
   TransactionListener,
-  WholeReplica,
   WriteRange,
 } from '../replica.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from '../status.ts';
@@ -52,7 +51,7 @@ import { Participation } from './participation.ts';
 import { statusOf } from './status-report.ts';
 import { type Parts, putTogether } from './wiring.ts';
 
-class RunningReplica implements WholeReplica {
+class RunningReplica implements Replica {
   readonly ready: Promise<void>;
   readonly turns: Turns;
   readonly #options: RunningOptions;
@@ -246,8 +245,6 @@ class RunningReplica implements WholeReplica {
   changes(request: ChangesRequest): Steps<ChangesPage> {
     return this.#check().changes.read(request);
   }
-
-  *prepareChanges(): Steps<void> {}
 
   past(collections: readonly string[], since: number): LoggedPast | undefined {
     return recentPast(this.#check().state, collections, since);

@@ -17,7 +17,7 @@ import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { SmallSet } from '../query/structures/small-set.ts';
 import type { Path } from '../values/keypath.ts';
-import type { WholeView } from '../view.ts';
+import type { View } from '../view.ts';
 import { DocumentMap } from './prefix/document-map.ts';
 import { type IdRange, inRanges, type MatchesInRange, type States, throughLayer } from './prefix/states.ts';
 
@@ -191,7 +191,7 @@ export class Views {
   }
 }
 
-export class OpenView implements WholeView {
+export class OpenView implements View {
   readonly token: string;
   readonly openedAtMilliseconds: number;
   readonly version: Version;

@@ -24,7 +24,7 @@ import type { StoredDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
-import type { CommitCheck, CounterPaths, RemoveOptions, Undoing, WholeWriter } from '../transaction.ts';
+import type { CommitCheck, CounterPaths, DocumentWriter, RemoveOptions, Undoing } from '../transaction.ts';
 import { removedAndUpserted } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
@@ -41,7 +41,7 @@ export interface Beside {
   readonly mayBuildOn: boolean;
 }
 
-export class PrivateView extends RunNotes implements WholeWriter {
+export class PrivateView extends RunNotes implements DocumentWriter {
   readonly #base: OpenView;
   #writer: Writer;
   readonly #drafts = new Drafts();

@@ -9,7 +9,7 @@ import { memberAt } from '../../definitions/required.ts';
 import { haveUniqueKeys, type UniqueKey } from '../../definitions/unique-keys.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
-import type { DocumentWriter, Requests, WholeWriter } from '../../replica/transaction.ts';
+import type { DocumentWriter, Requests } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { Constraints } from './constraints.ts';
 import type { OwnSite } from './key-requests.ts';
@@ -66,7 +66,7 @@ export function fillBlock(writer: DocumentWriter, key: UniqueKey, holder: BlockH
   return constraints.fill(key, holder);
 }
 
-const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): WholeWriter => ({
+const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): DocumentWriter => ({
   upsert(collection, id, fields, strategy, isCounter, defaults) {
     const keys = constraints.keysOf(collection);
     if (keys === undefined) return writer.upsert(collection, id, fields, strategy, isCounter, defaults);

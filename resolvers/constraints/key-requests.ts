@@ -22,7 +22,7 @@ export interface KeyRequest {
   readonly count: number;
   /** The document that gets the values, and then those that lose them in the same transaction. */
   readonly holders: readonly string[];
-  /** Such a request has neither values nor a count, so a decider of an older release leaves it unanswered. */
+  /** Such a request has neither values nor a count. */
   readonly order?: BlockOrder | undefined;
 }
 

@@ -84,9 +84,7 @@ export class Sinks {
   /** @throws {StoreUnavailableError} a write would be missed by a sink */
   checkRegistered(): void {
     if (this.#isRegistered || this.#selections.length === 0 || !this.#options.replica.status.ready) return;
-    throw new StoreUnavailableError(
-      'the history or new sinks are being registered, for which all replicas must run this version',
-    );
+    throw new StoreUnavailableError('the history or new sinks are being registered: try again in a moment');
   }
 
   #run(sink: Sink): void {

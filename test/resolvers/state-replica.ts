@@ -68,7 +68,6 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     beginOnce: missing,
     commit: missing,
     changes: missing,
-    prepareChanges: missing,
     past: missing,
     transactions: missing,
     rehearse: missing,

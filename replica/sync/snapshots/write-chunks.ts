@@ -26,8 +26,8 @@ export interface ChunkParts {
   /** The token of the lease `snapshot`. */
   readonly lease: string;
   /**
-   * The label of all chunks, if the prefix does not change meanwhile. The chunks then need no ranges, so each version
-   * can load them (P90). Otherwise each chunk has the head of the prefix when it is made.
+   * The label of all chunks, if the prefix does not change meanwhile. The chunks then need no ranges. Otherwise
+   * each chunk has the head of the prefix when it is made.
    */
   readonly label?: Head;
   readonly chunkKeepMilliseconds: number;
