@@ -12,12 +12,13 @@ import type { SimulatedRedis } from './redis.ts';
 /** An unanswered read ends with its connection, which is given up for silence long before the deadline of a read. */
 const silentReadMilliseconds = redisLimits.redisSilenceMilliseconds + redisLimits.redisProbeMilliseconds;
 
-export function logOver(connection: Pick<Connection, 'request' | 'watch'>): Log {
+/** @param known the site's format, if the log has been read before */
+export function logOver(connection: Pick<Connection, 'request' | 'watch'>, known = firstFormat): Log {
   const write = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
     connection.request(logLimits.appendDeadlineMilliseconds, perform);
   const read = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
     connection.request(silentReadMilliseconds, perform);
-  let format = firstFormat;
+  let format = known;
   /** Notes the format that an answer states, once the answer has arrived. */
   const saying = async <Answer>(answer: Promise<{ readonly answer: Answer; readonly format: number }>) => {
     const given = await answer;
@@ -35,7 +36,9 @@ export function logOver(connection: Pick<Connection, 'request' | 'watch'>): Log 
       write((redis) => redis.create(log, keepMilliseconds, begun)),
     append: async (batch, seen, secret) => {
       const appended = await write((redis) =>
-        batch.format === redis.format ? redis.append(batch, seen, secret) : redis.format,
+        redis.head()?.log === seen.log && batch.format !== redis.format
+          ? redis.format
+          : redis.append(batch, seen, secret),
       );
       if (typeof appended !== 'number') return appended;
       format = appended;

@@ -15,9 +15,10 @@ const scannedKey = Buffer.from('index-pages-scanned');
 const oldFormats: ReadonlySet<number | undefined> = new Set([1, 2]);
 
 export async function dropOldIndexes(store: Store, meta: Table): Promise<void> {
-  if (meta.doesExist(scannedKey)) return;
+  const tables = placesIn(store).map(({ indexes }) => indexes);
+  if (meta.doesExist(scannedKey) || tables.every((indexes) => [...indexes.getKeys({ limit: 1 })].length === 0)) return;
   // Without its header, an index is unknown, and the replica deletes its pages in the background.
-  const deletions = placesIn(store).flatMap(({ indexes }) =>
+  const deletions = tables.flatMap((indexes) =>
     Array.from(headersOfOldIndexes(indexes), (header): Write => [indexes, numberKey(header), undefined]),
   );
   try {

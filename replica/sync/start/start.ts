@@ -17,7 +17,7 @@ import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Seed } from '../../table/seed.ts';
 import type { Peers } from '../peers.ts';
 import type { SiteFormat } from '../site-format.ts';
-import { type LoadedPrefix, LoadInterrupted, loadStored } from '../snapshots/load.ts';
+import { type LoadedPrefix, LoadInterrupted, loadStored, readTail } from '../snapshots/load.ts';
 import { type DiskStartParts, type StartHost, startFromDisk } from './start-from-disk.ts';
 import { startFromSeed } from './start-from-seed.ts';
 
@@ -124,13 +124,22 @@ async function whyNoNewLog(options: StartOptions, hasListened: boolean): Promise
  * @throws {ConfigurationError} a running replica cannot read it
  */
 export async function adoptFormat(options: StartOptions, format: SiteFormat, loaded: LoadedPrefix): Promise<void> {
-  const { timers, heartbeatMilliseconds, host, signal } = options;
-  for (let waited = 0; loaded.isReached && format.isListening && waited < heartbeatsToListen; waited += 1) {
-    host.waitsFor('the site has an older format: listening a moment for running replicas of this site');
-    await pause(timers, heartbeatMilliseconds);
-    if (signal.aborted) throw new StartAborted();
+  const { prefix, isReached } = loaded;
+  if (isReached && format.isListening) await listen(options, format, prefix);
+  await format.adopt(isReached ? prefix.head.log : undefined);
+}
+
+/** Waits until the running replicas are heard, and reads what they have written meanwhile. */
+async function listen(options: StartOptions, format: SiteFormat, prefix: Prefix): Promise<void> {
+  options.host.waitsFor('the site has an older format: listening a moment for running replicas of this site');
+  for (let waited = 0; format.isListening && waited < heartbeatsToListen; waited += 1) {
+    await pause(options.timers, options.heartbeatMilliseconds);
+    if (options.signal.aborted) throw new StartAborted();
   }
-  await format.adopt(loaded.isReached ? loaded.prefix.head.log : undefined);
+  await readTail(options, prefix).catch((error: unknown) => {
+    // The running replica meets these too, and rejoins or journals.
+    if (!(error instanceof LoadInterrupted || error instanceof LogUnavailableError)) throw error;
+  });
 }
 
 /** Tries again until the site answers. */

@@ -39,7 +39,6 @@ const kinds = ['EMBEDDED', 'REPLICA'] as const;
 
 const holderKey = Buffer.from('holder');
 const cleanMarkName = `meta ${Buffer.from('clean-mark').toString('hex')}`;
-const scannedName = `meta ${Buffer.from('index-pages-scanned').toString('hex')}`;
 
 const nameOf = ({ table, key }: RawRecord): string => `${table} ${key.toString('hex')}`;
 
@@ -69,11 +68,7 @@ describe('golden data folders', () => {
     const expected = golden.folders[`${kind} 2`];
     // P98. The last line of the clean mark differs from file to file.
     const lastLine = Buffer.from(`\n${await identityOfFile(join(path, storeFile))}`).toString('hex');
-    expect(Object.fromEntries(written)).toEqual({
-      ...expected,
-      [cleanMarkName]: expected[cleanMarkName] + lastLine,
-      [scannedName]: '01',
-    });
+    expect(Object.fromEntries(written)).toEqual({ ...expected, [cleanMarkName]: expected[cleanMarkName] + lastLine });
   });
 
   it.each(['EMBEDDED', 'EMBEDDED 2'] as const)('%s: the golden log and table can be read', async (name) => {

@@ -9,10 +9,10 @@ import type { RemovedDocument } from '../../../replica/log/log.ts';
 import { encodeRun } from '../../../replica/log/run.ts';
 import { turns } from '../../../replica/store/machine.ts';
 import type { TableChange, TableEnd } from '../../../replica/table/table.ts';
-import { batchOf, encodeDelta } from '../encoders.ts';
+import { encodeDelta } from '../encoders.ts';
 import type { RawRecord } from '../lmdb/folders.ts';
 import { type FolderName, golden } from './golden.ts';
-import { deltas, entryIn, firstState, log, manifest } from './values.ts';
+import { batchIn, deltas, entryIn, firstState, log, manifest } from './values.ts';
 
 /** Those of the replicas in test/replica/replicas.ts. */
 export const namespaces = { EMBEDDED: 'tideline', REPLICA: 'test' } as const;
@@ -80,8 +80,8 @@ const tableChange: TableChange = {
 };
 
 async function writeEmbedded({ log: stored, tables }: DataFolder): Promise<void> {
-  await stored?.create(log);
-  await stored?.append(batchOf(log, [{ delta: first, isOverdue: false }]), start, secret);
+  await stored?.create(log, 0, 2);
+  await stored?.append(batchIn(1), start, secret);
   await tables.begin().write({ ...tableChange, runs: [] });
 }
 

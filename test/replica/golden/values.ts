@@ -6,13 +6,13 @@ import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { type Dot, noOthers } from '../../../replica/crdt/version.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
-import type { LogEntry } from '../../../replica/log/log.ts';
+import type { Batch, LogEntry } from '../../../replica/log/log.ts';
 import type { Generation, Manifest } from '../../../replica/log/snapshots.ts';
 import type { Token } from '../../../replica/names/causality-token.ts';
 import { tupleOf } from '../../../replica/query/indexes/index-shape.ts';
 import { IdempotencyKeys } from '../../../replica/state/prefix/idempotency-keys.ts';
 import { AttachmentToken, CollatedText } from '../../../replica/values/value.ts';
-import { batchOf } from '../encoders.ts';
+import { batchOf, encodeBatch } from '../encoders.ts';
 
 export const log = '0123456789abcdef0123456789abcdef';
 const mark = '0123456789abcdef0123456789abcdef01234567';
@@ -181,8 +181,15 @@ function stateWithVoids(): DocumentState {
 }
 export const voidedState = stateWithVoids();
 
+/** A batch of one delta, as a site of this format has it. */
+export function batchIn(format: number, delta = first): Batch {
+  const { shared, body } = encodeBatch(log, [delta], format === 1 ? 2 : format === 2 ? 3 : 4);
+  const { transactions } = batchOf(log, [{ delta, isOverdue: false }]);
+  return { format, shared, transactions: transactions.map((one) => ({ ...one, frame: body.subarray(shared.length) })) };
+}
+
 export function entryIn(format: number, delta = first): LogEntry {
-  const batch = batchOf(log, [{ delta, isOverdue: false }], format);
+  const batch = batchIn(format, delta);
   const [transaction] = batch.transactions;
   if (transaction === undefined) throw new Error('a batch of one has one');
   return makeEntry(log, 0, markAtStart(log), batch.shared, [transaction]);

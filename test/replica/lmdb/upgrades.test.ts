@@ -7,7 +7,7 @@ import { openStore } from '../../../replica/store/store.ts';
 import { there } from '../../servers/there.ts';
 import { golden } from '../golden/golden.ts';
 import { upsert } from '../replicas.ts';
-import { damage, newPath, putRaw, rawRecords } from './folders.ts';
+import { newPath, putRaw, rawRecords } from './folders.ts';
 
 const open = (folder: string) => openStore({ folder, indexes: [{ collection: 'cars', path: ['colour'] }] });
 
@@ -28,7 +28,6 @@ async function folderWithPages(name: string): Promise<string> {
     folder,
     pages.map((page) => ({ ...page, value })),
   );
-  await damage(folder, 'meta', (bytes) => (bytes.equals(Buffer.of(1)) ? undefined : bytes));
   return folder;
 }
 

@@ -10,7 +10,7 @@ import type { Timers } from '../../../replica/environment/timers.ts';
 import type { Turns } from '../../../replica/environment/turns.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
-import { type FormatRange, readableFormats } from '../../../replica/log/formats.ts';
+import { baseFormat, type FormatRange, readableFormats } from '../../../replica/log/formats.ts';
 import type { CleanMark, Eviction, Journal, JournaledTransaction } from '../../../replica/log/journal.ts';
 import type { Log, LogEntry } from '../../../replica/log/log.ts';
 import { ReplicaState } from '../../../replica/state/state.ts';
@@ -106,7 +106,7 @@ export class TestSite {
       },
       watch: () => ({ [Symbol.dispose]: () => {} }),
     };
-    this.log = logOver(connection);
+    this.log = logOver(connection, baseFormat);
     this.snapshots = snapshotsOver(connection);
     this.redis.create(logId, 0);
   }

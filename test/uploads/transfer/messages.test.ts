@@ -55,7 +55,7 @@ describe('messages between replicas', () => {
     });
 
     expect(Buffer.from(question).toString('hex')).toBe(`010103612e780001${'0f'.repeat(32)}`);
-    expect(Buffer.from(chunk).toString('hex')).toBe(`010403612e78${'0f'.repeat(32)}000000000000010207`);
+    expect(Buffer.from(chunk).toString('hex')).toBe(`010503612e78${'0f'.repeat(32)}0000000000000102076261af7b`);
   });
 
   it('T9: are decoded, or refused with an error of ours, for arbitrary bytes', async () => {

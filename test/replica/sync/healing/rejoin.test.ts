@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Steps } from '../../../../replica/environment/turns.ts';
 import type { KeptTransaction } from '../../../../replica/history/kept-entries.ts';
-import { readableFormats } from '../../../../replica/log/formats.ts';
+import { baseFormat, readableFormats } from '../../../../replica/log/formats.ts';
 import { isGrown, newSecret } from '../../../../replica/log/ids.ts';
 import { defaultTiming } from '../../../../replica/options.ts';
 import type { Prefix } from '../../../../replica/state/prefix/prefix.ts';
@@ -117,10 +117,9 @@ async function snapshot({ site, inside }: { readonly site: TestSite; readonly in
     ...defaultTiming,
     ...{
       peers: { hasListened: () => true, allStoreIn: () => true, loadingGenerations: [] },
-      format: { isOrdered: false },
     },
     ...{
-      log: { format: 2, read: site.log.read },
+      log: { format: baseFormat, read: site.log.read },
       snapshots: site.snapshots,
       timers: site.timers,
       random,

@@ -1,5 +1,6 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
+import { baseFormat } from '../../../../replica/log/formats.ts';
 import { defaultTiming } from '../../../../replica/options.ts';
 import { random } from '../../../../replica/store/machine.ts';
 import { SnapshotWriter } from '../../../../replica/sync/snapshots/snapshot-writer.ts';
@@ -32,9 +33,16 @@ function importingReplica() {
     ...{ ...defaultTiming, bucketLogBytes, chunkDocuments: 1, leaseMilliseconds: 10 },
     ...{
       peers: { hasListened: () => true, allStoreIn: () => true, loadingGenerations: [] },
-      format: { isOrdered: true },
     },
-    ...{ log: { format: 3, read: log.read }, snapshots, snapshotBucket: bucket, timers, random, logger: quiet, state },
+    ...{
+      log: { format: baseFormat, read: log.read },
+      snapshots,
+      snapshotBucket: bucket,
+      timers,
+      random,
+      logger: quiet,
+      state,
+    },
     turns: countedTurns({ after: (_, call) => nextTurn(call) }, 0),
   });
   const turn = async (documents: number) => {
