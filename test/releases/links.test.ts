@@ -7,7 +7,7 @@ import { temporaryFolder } from '../replica/replicas.ts';
 import { startProxy } from '../servers/proxy.ts';
 import { type Environment, openServer } from '../servers/tideline.ts';
 import { clientAt, update } from '../together/undo/site.ts';
-import { buildRelease } from './running.ts';
+import { previousServers } from './previous-servers.ts';
 import { refusedWrites, spokeSecret } from './shops.ts';
 
 const definitions = `import { collection, counter, defineCollections, string } from 'tideline';
@@ -18,9 +18,9 @@ export default defineCollections(
 
 const roles = ['hub', 'spoke'] as const;
 
-let release: Awaited<ReturnType<typeof buildRelease>>;
+let release: Awaited<ReturnType<typeof previousServers>>;
 beforeAll(async () => {
-  release = await buildRelease('c20064ec', definitions);
+  release = await previousServers(definitions);
 }, 300_000);
 afterAll(() => release[Symbol.asyncDispose]());
 
@@ -30,10 +30,14 @@ function closedLater<Part extends AsyncDisposable>(part: Part): Part {
 }
 
 async function linked(released: (typeof roles)[number]) {
-  const COLLECTIONS = join(closedLater(await temporaryFolder()).path, 'collections.ts');
+  const { path } = closedLater(await temporaryFolder());
+  const COLLECTIONS = join(path, 'collections.ts');
   await writeFile(COLLECTIONS, definitions);
   async function open(role: typeof released, settings: Environment) {
-    const opening = role === released ? release.start(settings) : openServer({ ...settings, COLLECTIONS });
+    const opening =
+      role === released
+        ? release.start({ ...settings, DATA_DIR: join(path, role) })
+        : openServer({ ...settings, COLLECTIONS });
     const { url, run } = closedLater(await opening);
     return { url, run, ...clientAt(url, {}) };
   }

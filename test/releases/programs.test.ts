@@ -16,7 +16,11 @@ import { ExportedTypes } from './members.ts';
 import { surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
 
 /** Each of these has its step in upgrades.md. */
-const removed = [/\.\/client\/lazy /];
+const removed = [
+  /\.\/client\/lazy /,
+  / (prepareChanges|isStretched|children)\b/,
+  /^\.\/replica .*\b(uniqueKeys|horizons|wantedFormat|(require|try)Backfills|checksDefaults)\b/,
+];
 
 const isKept = (line: string) => !removed.some((pattern) => pattern.test(line));
 

@@ -6,7 +6,7 @@ import { baseFormat } from '../../replica/log/formats.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
-import { buildRelease } from './running.ts';
+import { previousServers } from './previous-servers.ts';
 
 const definitions = `import { collection, counter, defineCollections, string } from 'tideline';
 export default defineCollections(
@@ -14,9 +14,9 @@ export default defineCollections(
   { api: { generic: false, nonNull: true } },
 );`;
 
-let release: Awaited<ReturnType<typeof buildRelease>>;
+let release: Awaited<ReturnType<typeof previousServers>>;
 beforeAll(async () => {
-  release = await buildRelease('c20064ec', definitions);
+  release = await previousServers(definitions);
 }, 300_000);
 afterAll(() => release[Symbol.asyncDispose]());
 

@@ -17,7 +17,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
   return {
     id: 'a.aaaaaaaa',
     ready: Promise.resolve(),
-    siteFormat: 2,
+    siteFormat: 6,
     turns,
     get status() {
       return missing();
@@ -52,6 +52,24 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get hub() {
       return missing();
     },
+    get hasUncheckedDefaults() {
+      return missing();
+    },
+    get otherSites() {
+      return missing();
+    },
+    get recollection() {
+      return missing();
+    },
+    get writtenDocuments() {
+      return missing();
+    },
+    get versions() {
+      return missing();
+    },
+    get erasures() {
+      return missing();
+    },
     isWhole: true,
     read: openView,
     live: (definition, next) => openedLiveQuery(durable, definition, next),
@@ -64,6 +82,9 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     waitFor: () => Promise.resolve(),
     indexStatuses: missing,
     watchStatus: missing,
+    catchUp: missing,
+    verifyToken: missing,
+    statesBehindReasons: missing,
     begin: missing,
     beginOnce: missing,
     commit: missing,
