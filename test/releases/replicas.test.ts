@@ -22,7 +22,7 @@ afterAll(() => release[Symbol.asyncDispose]());
 
 type Replica = Pick<TestServer, 'ask' | 'run'>;
 
-const creation = 'mutation { createCard(card: { _id: "ada", name: "Lovelace" }) { __typename } }';
+const creation = 'mutation { upsertCard(card: { _id: "ada", name: "Lovelace" }) { __typename } }';
 const increment = 'mutation { updateCard(id: "ada", increment: { visits: 1 }) { __typename } }';
 
 async function visit(replica: Replica, key: string): Promise<void> {
