@@ -18,8 +18,8 @@ import { surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts'
 /** Each of these has its step in upgrades.md. */
 const removed = [
   /\.\/client\/lazy /,
-  / (prepareChanges|isStretched|children)\b/,
-  /^\.\/replica .*\b(uniqueKeys|horizons|wantedFormat|(require|try)Backfills|checksDefaults)\b/,
+  // The members of tideline/replica, which is unstable.
+  /^\.\/replica /,
 ];
 
 const isKept = (line: string) => !removed.some((pattern) => pattern.test(line));
