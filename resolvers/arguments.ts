@@ -83,14 +83,7 @@ export interface PageArguments {
 export function checkPage({ first, after, last, before, offset }: PageArguments) {
   const sizes = { first: checkPageSize(first, 'first'), last: checkPageSize(last, 'last') };
   if (sizes.first === undefined && sizes.last === undefined) sizes.first = queryLimits.pageSize;
-  // No spread: Node 20 would create hidden classes for each such object, in the old generation.
-  return {
-    first: sizes.first,
-    last: sizes.last,
-    after: after ?? undefined,
-    before: before ?? undefined,
-    offset: offset ?? undefined,
-  };
+  return { ...sizes, after: after ?? undefined, before: before ?? undefined, offset: offset ?? undefined };
 }
 
 /** @throws {BadUserInputError} */

@@ -21,7 +21,7 @@ const containedPackage = 'zod';
 const mark = 'unbundled:';
 
 const common = { bundle: true, splitting: true, platform: 'node', format: 'esm', metafile: true, write: false };
-const bundle = (options) => require('esbuild').build({ ...common, logLevel: 'warning', ...options });
+const bundle = (options) => require('esbuild').build({ ...common, target: 'node26', logLevel: 'warning', ...options });
 const withSlashes = (path) => path.replaceAll(sep, '/');
 /** Whether a path from the build's folder is no part of a package. */
 const isOwn = (path) => !path.startsWith('..');

@@ -74,10 +74,7 @@ it('the TypeScript of the guide passes the type checker', { timeout: 120_000 }, 
       const name = `${page.replace(/^.*\//, '').replace('.md', '')}-line-${line}.ts`;
       await writeFile(join(folder, name), text.includes('import ') ? text : `${text}\nexport {};\n`);
     }
-    const compilerOptions = {
-      lib: ['ES2023', 'ESNext.Disposable', 'DOM', 'DOM.Iterable', 'DOM.AsyncIterable'],
-      noUnusedLocals: false,
-    };
+    const compilerOptions = { noUnusedLocals: false };
     const configuration = { extends: '../../tsconfig.json', compilerOptions, include: ['*.ts'], exclude: [] };
     await writeFile(join(folder, 'tsconfig.json'), JSON.stringify(configuration));
     expect(await compilerErrors(folder)).toBe('');

@@ -1,7 +1,10 @@
 /** Holds each entry for browsers, with the libraries that it brings, to Safari 15.4. The versions are from MDN. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { build, transform } from 'esbuild';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import packageFile from '../../../package.json' with { type: 'json' };
+import { compilerErrors } from '../../servers/compiler.ts';
 import { root } from '../../tidy/source-files.ts';
 
 const serverEntries = ['./client/node', './next/server'];
@@ -55,21 +58,23 @@ const guardedUses = [
 ];
 
 let scripts: readonly string[];
+/** The paths of our own modules that devices load. */
+let modules: readonly string[];
 
 beforeAll(async () => {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     entryPoints,
     absWorkingDir: root,
     outdir: 'page',
     bundle: true,
     splitting: true,
     format: 'esm',
-    // The compiler's target for the package.
-    target: 'es2023',
     external: Object.keys(packageFile.peerDependenciesMeta),
     write: false,
+    metafile: true,
   });
   scripts = outputFiles.map(({ text }) => text);
+  modules = Object.keys(metafile.inputs).filter((path) => path.endsWith('.ts') && !path.includes('node_modules'));
 });
 
 // Safari has had `\p{…}` since version 11.1. esbuild asks for more, because later versions know more scripts.
@@ -80,7 +85,10 @@ const printedFor = async (target: string, script: string) =>
 
 it('has no syntax that a bundler would have to rewrite for Safari 15.4', async () => {
   expect(scripts.length).toBeGreaterThan(entryPoints.length);
-  for (const script of scripts) {
+  // The package has whole modules, and Metro keeps what a device does not use of them.
+  const sources = await Promise.all(modules.map((path) => readFile(join(root, path), 'utf8')));
+  const compiled = await Promise.all(sources.map((source) => transform(source, { loader: 'ts' })));
+  for (const script of [...scripts, ...compiled.map(({ code }) => code)]) {
     const rewritten = (await printedFor('safari15.4', script)).split(';');
     const original = new Set((await printedFor('esnext', script)).split(';'));
     expect(rewritten.filter((statement) => !original.has(statement)).slice(0, 3)).toEqual([]);
@@ -93,4 +101,21 @@ it.each(Object.entries(laterFeatures))('uses no built-in and no regular expressi
   const uses = lines.filter((line) => features.some((feature) => feature.test(line)));
 
   expect(uses.filter((line) => !guardedUses.some((use) => use.test(line)))).toEqual([]);
+});
+
+it('uses no built-in that is newer than ES2023, as the compiler sees it', async () => {
+  const folder = await mkdtemp(join(root, 'test/clients/.guide-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  // The declarations of a library could bring newer built-ins along, and this file would then pass too.
+  await writeFile(join(folder, 'newer.ts'), 'new Map().getOrInsert(1, 2);\n[1].values().map(String);');
+  const compilerOptions = { lib: ['ES2023', 'DOM'], declaration: false };
+  const files = ['newer.ts', ...modules.map((path) => join(root, path))];
+  const project = { extends: join(root, 'tsconfig.json'), compilerOptions, files, include: [] };
+  await writeFile(join(folder, 'tsconfig.json'), JSON.stringify(project));
+
+  const errors = (await compilerErrors(root, ['-p', folder])).split('\n');
+
+  expect(errors.filter((line) => line.includes('/newer.ts('))).toHaveLength(2);
+  // The other errors are in modules of the server, from which devices import only types.
+  expect(errors.filter((line) => modules.includes(line.split('(')[0] ?? ''))).toEqual([]);
 });

@@ -19,10 +19,10 @@ export function takeOverNode(page: Page, time: VirtualTime): Replacements {
   replacements.replace(Date, { now: own.Date.now });
   replacements.replace(globalThis, { setTimeout, setInterval, clearTimeout, clearInterval, fetch, Date: own.Date });
   replacements.set(globalThis, { addEventListener, removeEventListener, dispatchEvent, BroadcastChannel, WebSocket });
-  // Node 24 has Web Locks, which would outlast the world.
+  // Node has Web Locks, which would outlast the world.
   replacements.set(globalThis, { navigator: undefined, WeakRef: StrongRef });
   replacements.replace(performance, own.performance);
-  replacements.replace(AbortSignal, { timeout: own.AbortSignal.timeout, any: own.AbortSignal.any });
+  replacements.replace(AbortSignal, { timeout: own.AbortSignal.timeout });
   replacements.replace(promisedTimers, {
     setTimeout: (milliseconds = 0, value?: unknown, options?: { signal?: AbortSignal }) =>
       sleep(page.process.timers, milliseconds, options?.signal).then(() => value),

@@ -63,7 +63,7 @@ function globalsOf(page: Page, browser: Browser, world: Surroundings) {
     MessageChannel: undefined,
     Date: dateClass(timers.now),
     performance: { now: () => world.scheduler.now },
-    AbortSignal: extended(AbortSignal, { timeout, any: anySignal }),
+    AbortSignal: extended(AbortSignal, { timeout }),
     Math: extended(Math, { random: () => random.fraction() }),
     crypto: cryptoOf(random),
     console: { error, warn: log, log },
@@ -104,17 +104,6 @@ function cryptoOf(random: Random) {
       return digits.replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-4$3-8$4-');
     },
   };
-}
-
-/** `AbortSignal.any` of Node 20 keeps ended pages in memory. */
-function anySignal(signals: Iterable<AbortSignal>): AbortSignal {
-  const controller = new AbortController();
-  for (const signal of signals) {
-    setMaxListeners(0, signal);
-    if (signal.aborted) controller.abort(signal.reason);
-    else signal.addEventListener('abort', () => controller.abort(signal.reason));
-  }
-  return controller.signal;
 }
 
 function webSocketClassOf(page: Page, browser: Browser): new (url: string, protocols?: string | string[]) => WebSocket {
