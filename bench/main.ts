@@ -1,4 +1,5 @@
 /** `npm run bench -- NAME` installs what bench/NAME needs, and runs it with the further arguments. */
+import { fromSource } from '../test/servers/child.ts';
 import { chosenFrom, runNode } from '../test/suites/named-run.ts';
 
 interface Needs {
@@ -32,10 +33,9 @@ const benches: Readonly<Record<string, Needs>> = {
   tracing: {},
 };
 
-const tsx = 'node_modules/tsx/dist/cli.mjs';
 const { name, row, args } = chosenFrom('bench', benches);
 const { programs, folders = [], build } = row;
-if (programs !== undefined) runNode(tsx, 'test/suites/install.ts', ...programs);
+if (programs !== undefined) runNode('test/suites/install.ts', ...programs);
 runNode('scripts/require-packages.js', 'bench', ...folders);
 if (build !== undefined) runNode('scripts/build.js', build);
-runNode(tsx, `bench/${name}/main.ts`, ...args);
+runNode(fromSource, `bench/${name}/main.ts`, ...args);

@@ -44,7 +44,7 @@ it('the pages for users show no rule numbers', () => {
 });
 
 it('docs/guide/command-line.md lists exactly the commands that tideline --help offers', async () => {
-  const { stdout } = await startNode('--import', 'tsx', join(root, 'cli/main.ts'), '--help').ended;
+  const { stdout } = await startNode(join(root, 'cli/main.ts'), '--help').ended;
   const table = stdout.split('\n\n').find((section) => section.startsWith('Commands:')) ?? '';
   const commands = allMatches(table, /^ {2}([a-z-]+)/gm).filter((name) => name !== 'help');
 

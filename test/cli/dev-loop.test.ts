@@ -294,7 +294,7 @@ it('a stored secret is not replaced because an earlier reading of the env files 
   await writeFiles(folder.path, { 'tideline.config.ts': config(), '.env.local': 'OWN_SECRET=mine\n' });
   const secrets = JSON.stringify(pathToFileURL(join(root, 'cli/dev/secrets.ts')));
   const script = `console.log((await import(${secrets})).withSecret({}, 'OWN_SECRET').OWN_SECRET)`;
-  const args = ['--import', import.meta.resolve('tsx'), '--input-type=module', '--eval', script];
+  const args = ['--input-type=module', '--eval', script];
 
   const output = execFileSync(process.execPath, args, { cwd: folder.path, env: {}, encoding: 'utf8' });
 

@@ -336,16 +336,12 @@ describe('sample', () => {
     const said = /^250 documents imported into countries \(.*\), 0 rejected\n$/;
     // An import that takes longer than two seconds reports its progress.
     const stderr = expect.stringMatching(/^(?:\d+ %, [\d,]+ documents, [\d,]+\/s\n)*$/);
-    expect(
-      await startNode('--import', 'tsx', 'scripts/sample.ts', '--url', graphqlUrl(server.url)).ended,
-    ).toMatchObject({
+    expect(await startNode('scripts/sample.ts', '--url', graphqlUrl(server.url)).ended).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(said),
       stderr,
     });
-    expect(
-      await startNode('--import', 'tsx', 'scripts/sample.ts', '--url', graphqlUrl(server.url)).ended,
-    ).toMatchObject({
+    expect(await startNode('scripts/sample.ts', '--url', graphqlUrl(server.url)).ended).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(said),
       stderr,

@@ -15,7 +15,7 @@ const addresses = new Map<string, Addresses>();
 
 async function start(globals: string): Promise<void> {
   const folder = await temporaryFolder();
-  const args = ['--import', import.meta.resolve('tsx'), join(import.meta.dirname, 'hosts-child.ts'), globals];
+  const args = [join(import.meta.dirname, 'hosts-child.ts'), globals];
   const child: Child = startChild(process.execPath, args, { cwd: folder.path });
   children.push(child, folder);
   await child.said(' end');

@@ -18,7 +18,6 @@ const env = {
 };
 const settings = { PUBLIC_URL: url, BETTER_AUTH_SECRET: 'a3f1c9e07b5d48629f0e1d2c3b4a5968' };
 const cli = 'node_modules/tideline/dist/cli/main.js';
-const withTypes = ['--import', join(root, 'node_modules/tsx/dist/loader.mjs')];
 /** The page says only what to pass to `createTideline`. */
 const embedded = `import { createServer } from 'node:http';
   import { createTideline } from 'tideline/server';
@@ -45,7 +44,7 @@ afterAll(() => app[Symbol.asyncDispose]());
 
 it.each([
   ['command', [cli, 'serve']],
-  ['embedded', ['--env-file=.env', ...withTypes, 'server.ts']],
+  ['embedded', ['--env-file=.env', 'server.ts']],
 ])('The %s server of the guide signs a user up, who then writes a task of their team', async (way, command) => {
   const lines = Object.entries({ ...settings, PORT: port, DATA_DIR: `data-${way}` }).map((pair) => pair.join('='));
   await writeFile(join(app.path, '.env'), lines.join('\n'));
@@ -71,7 +70,7 @@ it.each([
 });
 
 it('The test site of the guide shows a user their team', async () => {
-  const { stdout } = await run(process.execPath, [...withTypes, 'try-it.ts'], {
+  const { stdout } = await run(process.execPath, ['try-it.ts'], {
     cwd: app.path,
     env: { ...env, ...settings },
   });

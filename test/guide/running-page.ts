@@ -2,7 +2,6 @@
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { parseEnv } from 'node:util';
 import { getOperationAST, parse } from 'graphql';
 import { type Client, createClient } from 'graphql-ws';
@@ -12,7 +11,7 @@ import { checkTable } from '../../cli/access/access-table.ts';
 import { importFile } from '../../cli/import/import-file.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
-import { type Child, startChild } from '../servers/child.ts';
+import { type Child, fromSource, startChild } from '../servers/child.ts';
 import { type Answer, type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 import { OfflineTwin } from './offline-twin.ts';
@@ -170,9 +169,7 @@ export async function startProgram(
 ): Promise<Child> {
   const file = join(folder, language === 'sh' ? 'block.sh' : 'block.mts');
   const [command, args]: [string, string[]] =
-    language === 'sh'
-      ? ['bash', ['-eu', file]]
-      : [process.execPath, ['--import', pathToFileURL(join(root, 'node_modules/tsx/dist/loader.mjs')).href, file]];
+    language === 'sh' ? ['bash', ['-eu', file]] : [process.execPath, [fromSource, file]];
   await symlink(join(root, 'test/clients/node_modules'), join(folder, 'node_modules'));
   await writeFile(file, text);
   return startChild(command, args, { cwd: root, env: { ...process.env, ...settings } });

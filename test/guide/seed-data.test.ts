@@ -6,9 +6,9 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { createClient, memoryStorage } from '../../clients/client/client.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
+import { fromSource } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
-import { root } from '../tidy/source-files.ts';
 import { blockOf, readPage, withAddress } from './pages.ts';
 import { recipeFolder } from './recipe-app.ts';
 
@@ -110,10 +110,7 @@ it('each seeded test site has the sample, whatever an earlier one has changed', 
     }`;
   await writeFile(join(cwd, 'try.ts'), script);
 
-  const { stdout } = await run(process.execPath, ['--import', 'tsx', 'try.ts'], {
-    cwd,
-    env: { TSX_TSCONFIG_PATH: join(root, 'tsconfig.json') },
-  });
+  const { stdout } = await run(process.execPath, [fromSource, 'try.ts'], { cwd, env: {} });
 
   expect(stdout).toBe(`${JSON.stringify(seeded)}\n`.repeat(2));
 });

@@ -11,7 +11,7 @@ import { WebSocket } from 'ws';
 import { createClient } from '../../clients/client/client.ts';
 import { checkSettings } from '../../create-tideline/template-next/server/settings.ts';
 import { npmInstall, run } from '../package/installed.ts';
-import { type Child, startChild } from '../servers/child.ts';
+import { type Child, fromSource, startChild } from '../servers/child.ts';
 import { compilerErrors } from '../servers/compiler.ts';
 import { freePort } from '../servers/free-port.ts';
 import { startMailService } from '../servers/mail-service.ts';
@@ -34,8 +34,7 @@ const [notesQuery = '', addNote = ''] = taggedIn(blockWith('// components/Notes.
 
 const port = await freePort();
 const url = `http://127.0.0.1:${port}`;
-const withTypes = ['--import', join(root, 'node_modules/tsx/dist/loader.mjs')];
-const command = [...withTypes, join(root, 'cli/main.ts')];
+const command = [fromSource, join(root, 'cli/main.ts')];
 
 const mailService = await startMailService();
 
@@ -45,20 +44,16 @@ let settings: NodeJS.ProcessEnv;
 let server: Child;
 
 /** Leads `tideline` to the sources. The folder lies in test/clients, which has the template's other packages. */
-async function writeConfigurations(): Promise<void> {
+async function writeCheckedProject(): Promise<void> {
   const ofRoot = (await readFile(join(root, 'tsconfig.json'), 'utf8')).matchAll(/"(tideline[\w/-]*)": \["(.+)"\]/g);
   const paths = {
     ...Object.fromEntries([...ofRoot].map(([, name, path = '']) => [name, [join(root, path)]])),
     'better-auth': ['../node_modules/better-auth/dist/index.mts', '../node_modules/better-auth/dist/index.mjs'],
     'better-auth/*': ['../node_modules/better-auth/dist/*/index.mts', '../node_modules/better-auth/dist/*/index.mjs'],
   };
-  const write = (name: string, options: object) =>
-    writeFile(
-      join(folder, name),
-      JSON.stringify({ extends: './tsconfig.json', compilerOptions: options, include: ['**/*.ts', '**/*.tsx'] }),
-    );
-  await write('check.json', { paths, incremental: false });
-  await write('run.json', { paths, useDefineForClassFields: false });
+  const compilerOptions = { paths, incremental: false, target: 'ESNext', lib: ['ESNext', 'DOM'] };
+  const project = { extends: './tsconfig.json', compilerOptions, include: ['**/*.ts', '**/*.tsx'] };
+  await writeFile(join(folder, 'check.json'), JSON.stringify(project));
 }
 
 /** Of the template's packages, test/clients lacks only this one. */
@@ -86,8 +81,8 @@ beforeAll(async () => {
   await cp(template, folder, { recursive: true });
   await addNotes(folder);
   await addManagedCollections();
-  await writeConfigurations();
-  env = { PATH: process.env.PATH, HOME: folder, TSX_TSCONFIG_PATH: join(folder, 'run.json') };
+  await writeCheckedProject();
+  env = { PATH: process.env.PATH, HOME: folder };
   const script = writeSettings.replace('npx tideline', [process.execPath, ...command].join(' '));
   await run('bash', ['-euc', script], { cwd: folder, env });
   settings = { ...parseEnv(await readFile(join(folder, 'production.env'), 'utf8')), SMTP_URL: mailService.url };

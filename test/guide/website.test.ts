@@ -143,7 +143,7 @@ it.each(['missing.html', 'guide/other.html#missing'])(
     await writeFile(join(folder.path, 'guide/other.html'), '<h1 id="present">Other</h1>');
     const program = `(await import(${JSON.stringify(join(manual, 'links.ts'))})).checkLinks(process.argv[1])`;
 
-    const checking = run(process.execPath, ['--import=tsx', '--input-type=module', '--eval', program, folder.path]);
+    const checking = run(process.execPath, ['--input-type=module', '--eval', program, folder.path]);
 
     await expect(checking).rejects.toThrow(`${link}, which does not exist`);
   },

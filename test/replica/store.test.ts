@@ -1,5 +1,4 @@
 /** The document store as `tideline/replica` gives it: the example, and a store on Redis. */
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import {
@@ -16,17 +15,15 @@ import {
   type SiteConnection,
   type SiteSocket,
 } from '../../replica/store/library.ts';
-import { startChild } from '../servers/child.ts';
+import { fromSource, startChild } from '../servers/child.ts';
 import { startRedis } from '../servers/redis.ts';
 import { root } from '../tidy/source-files.ts';
 import { temporaryFolder } from './replicas.ts';
 
 it('runs the example, which ends by itself', async () => {
   await using folder = await temporaryFolder();
-  const loader = createRequire(import.meta.url).resolve('tsx');
-  await using child = startChild(process.execPath, ['--import', loader, join(root, 'examples/embedding/replica.ts')], {
+  await using child = startChild(process.execPath, [fromSource, join(root, 'examples/embedding/replica.ts')], {
     cwd: folder.path,
-    env: { ...process.env, TSX_TSCONFIG_PATH: join(root, 'tsconfig.json') },
   });
   const code = await new Promise((ended) => child.process.once('close', ended));
   const note = String.raw`\{ _id: '[^']+', text: 'new' \}`;

@@ -12,8 +12,8 @@ it('npm run release-notes prints the newest section of the changelog, and releas
   const file = join(cwd, 'CHANGELOG.md');
   const earlier = '## 0.1.0, 2026-01-02\n\n- It runs.\n';
   await writeFile(file, `# Changelog\n\n## Unreleased\n\n- It flies.\n\n${earlier}`);
-  const script = [join(root, 'node_modules/.bin/tsx'), join(root, 'scripts/release-notes.ts')];
-  const run = (...options: string[]) => promisify(execFile)(process.execPath, [...script, ...options], { cwd });
+  const script = join(root, 'scripts/release-notes.ts');
+  const run = (...options: string[]) => promisify(execFile)(process.execPath, [script, ...options], { cwd });
 
   expect((await run()).stdout).toBe('## Unreleased\n\n- It flies.\n');
 

@@ -1,7 +1,6 @@
 /** Tideline within another process: its options, its place in the application, and its end. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -163,9 +162,8 @@ describe('the handler', () => {
 });
 
 it('can be opened and closed fifty times: no memory stays in use, and the process ends by itself', async () => {
-  const loader = createRequire(import.meta.url).resolve('tsx');
   const file = join(root, 'test/server/embedded-child.ts');
-  await using child = startChild(process.execPath, ['--expose-gc', '--import', loader, file, '50'], { cwd: dataDir });
+  await using child = startChild(process.execPath, ['--expose-gc', file, '50'], { cwd: dataDir });
   const code = await new Promise((ended) => child.process.once('close', ended));
   const used = child.lastWords.trim().split('\n').map(Number);
   expect([code, used.length]).toEqual([0, 50]);

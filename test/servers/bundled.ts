@@ -1,4 +1,4 @@
-/** Bundles a file of the tests with the server, which then loads in a fraction of the time that tsx takes. */
+/** Bundles a file of the tests with the server, which then loads in a fraction of the time that its modules take. */
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { buildSync } from 'esbuild';

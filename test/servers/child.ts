@@ -94,7 +94,10 @@ export function startChild(command: string, args: readonly string[], options: Sp
   };
 }
 
+/** The flag of Node for a program that imports `tideline` or Better Auth by name. */
+export const fromSource = `--import=${new URL('from-source.ts', import.meta.url)}`;
+
 /** Runs a file of the tests as a process of its own. */
 export function startTypeScript(file: string, args: readonly string[], options: SpawnOptions = {}): Child {
-  return startChild(process.execPath, ['--import', 'tsx', file, ...args], options);
+  return startChild(process.execPath, [file, ...args], options);
 }

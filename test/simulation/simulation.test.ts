@@ -214,7 +214,7 @@ describe('random schedules', () => {
 
   it('can be run, and replayed with their trace, by a command', () => {
     const simulated = (...options: readonly string[]) =>
-      spawnSync(process.execPath, ['--import', 'tsx', join(import.meta.dirname, 'main.ts'), ...options], {
+      spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts'), ...options], {
         encoding: 'utf8',
       });
 

@@ -82,7 +82,7 @@ it('loses no update of processes that race, and lets them exit', async () => {
 });
 
 it('keeps the changes of processes that share a file of node:sqlite, if one is killed', async () => {
-  const script = ['--import', 'tsx', 'test/clients/outbox/storage-process.ts', join(parent, 'app.sqlite')];
+  const script = ['test/clients/outbox/storage-process.ts', join(parent, 'app.sqlite')];
   const start = (times: number) => startChild(process.execPath, [...script, `${times}`]);
   await using killed = start(Infinity);
   await killed.said(' 20 ');

@@ -60,7 +60,7 @@ it('X40: a folder of the first format keeps its entries, and loses its free page
 });
 
 it('X41: the files of SQLite keep no former value, in any journal mode', async () => {
-  await using child = startChild(process.execPath, ['--import', 'tsx', script, open().folder, 'sqlite', '1']);
+  await using child = startChild(process.execPath, [script, open().folder, 'sqlite', '1']);
   await child.said(' end');
   expect(child.lastWords).toContain('leftovers [] end');
 });
