@@ -10,7 +10,9 @@ const is16 = graphql.versionInfo.major === 16;
 /** Calls the resolver that opens the source of a subscription's events. */
 export function openSourceStream(args: ExecutionArgs) {
   // Version 16 takes the arguments as they are, and validates them itself.
-  const validated = is16 ? (args as graphql.ValidatedSubscriptionArgs) : graphql.validateSubscriptionArgs(args);
+  const validated = is16
+    ? (args as unknown as graphql.ValidatedSubscriptionArgs)
+    : graphql.validateSubscriptionArgs(args);
   return 'schema' in validated ? graphql.createSourceEventStream(validated) : { errors: validated };
 }
 

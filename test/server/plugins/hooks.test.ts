@@ -309,7 +309,7 @@ describe('A plugin', () => {
     const note = (fields: object, message: string) => void lines.push([message, fields]);
     const logging: SitePlugin = {
       onYogaInit: ({ yoga }) => yoga.log.info('start'),
-      onRequest: ({ serverContext }) => serverContext.log.info('request'),
+      onRequest: ({ serverContext }) => Object(serverContext).log.info('request'),
       onParams: ({ context }) => context.log.child({ by: 'me' }).warn({ step: 2 }, 'params'),
       onExecute: ({ args }) => args.contextValue.log.warn('execute'),
     };
