@@ -5,10 +5,10 @@ import packageFile from '../../package.json' with { type: 'json' };
 const root = new URL('../../', import.meta.url);
 
 const sources = new Map(
-  Object.entries(packageFile.exports).map(([name, built]) => [
-    name.replace('.', 'tideline'),
-    new URL(built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'), root).href,
-  ]),
+  Object.entries(packageFile.exports).flatMap(([name, built]) => {
+    const module = /^\.\/dist\/(.*)\.js$/.exec(built)?.[1];
+    return module === undefined ? [] : [[name.replace('.', 'tideline'), new URL(`${module}.ts`, root).href] as const];
+  }),
 );
 
 const ofClients = new URL('test/clients/', root).href;
