@@ -116,6 +116,8 @@ const collections = {
 declare const process: { readonly env: { readonly TIDELINE_DEV?: string } };
 
 export default defineCollections(collections, {
+  // This server is for trying things out, so it also takes documents of collections that have no definition.
+  api: { generic: true },
   // History shows readers former values, so a deployment must ask for it: remove the condition. docs/guide/history.md
   history: process.env.TIDELINE_DEV ? { days: 30 } : undefined,
 });

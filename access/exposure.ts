@@ -1,5 +1,6 @@
 /** A43. What a deploy shows to whom, as JSON. `tideline check` compares the exposures of two deploys. */
 import type { Definitions } from '../definitions/definitions.ts';
+import { readsDefaults } from '../definitions/implied-defaults.ts';
 import type { Ruled } from '../definitions/rule-reach.ts';
 import { noRules } from '../definitions/rules.ts';
 import type { SinkDefinition } from '../definitions/sinks.ts';
@@ -44,7 +45,7 @@ export const exposureOf = (definitions: Definitions, recorded: readonly GuardedF
   ],
   sinks: (definitions.sinks ?? []).map(exposedSink),
   historyDays: definitions.history?.days ?? 0,
-  readsDefaults: definitions.api.nonNull && definitions.api.readDefaults !== false,
+  readsDefaults: readsDefaults(definitions),
   recorded: recorded.map(({ collection, path }) => ({
     collection,
     field: formatKeypath(path),

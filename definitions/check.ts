@@ -66,7 +66,7 @@ export function checkDefinitions(source: unknown): Definitions {
   const givenOptions = siteOptions in source ? source[siteOptions] : undefined;
   const options = checkOptions(givenOptions, Object.keys(source), others, faults);
   if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
-  const { nonNull, readDefaults = true } = options.api;
+  const { nonNull, readDefaults } = options.api;
   return definitionsOf(
     nonNull ? collections.map((one) => ({ ...one, nonNull, impliesDefaults: readDefaults })) : collections,
     options,
@@ -105,6 +105,7 @@ const siteOptionNames = [
   'spokes',
   'deviceClaims',
 ];
+const apiOptionNames = ['generated', 'generic', 'nonNull', 'readDefaults', 'maskErrors'] as const;
 const collectionOptionNames = [
   'description',
   'plural',
@@ -131,7 +132,7 @@ function checkOptions(
   fieldsOf: Scope['others'],
   faults: string[],
 ): CheckedOptions {
-  const nothing = { otherRules: noRules, api: checkApi(faults) };
+  const nothing = { otherRules: noRules, api: checkApi(faults, defined) };
   if (options === undefined) return nothing;
   if (!isRecord(options)) {
     faults.push('the second argument of defineCollections must be { otherCollections: { access: … }, extend: … }');
@@ -150,7 +151,7 @@ function checkOptions(
   const spokes = checkSpokes(options.spokes, fieldsOf, defined, faults);
   return {
     otherRules: otherRules ?? noRules,
-    api: checkApi(faults, options.api),
+    api: checkApi(faults, defined, options.api),
     federation: checkFederation(faults, options.federation),
     history: checkHistory(faults, options.history),
     ownSchema: checkOwnSchema(options, faults),
@@ -171,20 +172,22 @@ function checkDeviceClaims(faults: string[], given: unknown): readonly string[] 
   return undefined;
 }
 
-function checkApi(faults: string[], given: unknown = {}): ApiOptions {
-  if (!isRecord(given)) faults.push('api must be an object, such as { generic: false, nonNull: true }');
+function checkApi(faults: string[], defined: readonly string[], given: unknown = {}): ApiOptions {
+  if (!isRecord(given)) faults.push('api must be an object, such as { generic: true }');
   const options = isRecord(given) ? given : {};
-  const names = ['generated', 'generic', 'nonNull', 'readDefaults', 'maskErrors'];
-  faults.push(...unknownOptions(options, names, 'api'));
-  for (const name of names) if (!isFlag(options[name])) faults.push(`api.${name} must be true or false`);
-  const nonNull = options.nonNull === true;
-  const readDefaults = isFlag(options.readDefaults) ? options.readDefaults : undefined;
-  if (readDefaults && !nonNull) faults.push('api.readDefaults needs api.nonNull: set nonNull: true, or leave it out');
-  const generated = options.generated !== false;
-  if (!generated && options.generic === true)
+  faults.push(...unknownOptions(options, apiOptionNames, 'api'));
+  const stated: { -readonly [Name in keyof ApiOptions['stated']]: boolean } = {};
+  for (const name of apiOptionNames) {
+    const value = options[name];
+    if (!isFlag(value)) faults.push(`api.${name} must be true or false`);
+    else if (value !== undefined) stated[name] = value;
+  }
+  const { generated = true, generic = generated && defined.length === 0, nonNull = true, maskErrors = true } = stated;
+  const { readDefaults = nonNull } = stated;
+  if (readDefaults && !nonNull) faults.push('api.readDefaults needs api.nonNull: remove one of them');
+  if (generic && !generated)
     faults.push('api.generic needs api.generated, as the generic fields are generated too: remove one of them');
-  const generic = generated && options.generic !== false;
-  return { generated, generic, nonNull, readDefaults, maskErrors: options.maskErrors !== false };
+  return { generated, generic, nonNull, readDefaults, maskErrors, stated };
 }
 
 function checkFederation(faults: string[], given: unknown): Definitions['federation'] {

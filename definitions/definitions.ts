@@ -235,8 +235,10 @@ export interface ApiOptions {
   readonly generic: boolean;
   /** Whether required fields are non-null in outputs. */
   readonly nonNull: boolean;
-  /** D51. Whether defaults stand in for missing values. Undefined: they do, once the site's upgrade is checked. */
-  readonly readDefaults?: boolean | undefined;
+  /** Whether defaults stand in for missing values. */
+  readonly readDefaults: boolean;
+  /** The options that the app has set itself. Where a default could show users too much, the start asks for a choice. */
+  readonly stated: Partial<Omit<ApiOptions, 'stated'>>;
 }
 
 /** The options of the builder that custom resolvers get. */

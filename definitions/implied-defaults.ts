@@ -7,7 +7,7 @@ import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
-import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
+import type { CollectionDefinition, DefinedCollections, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { defaultsOf } from './required.ts';
 import { namesRead } from './stray-values.ts';
 import { definedFields } from './values.ts';
@@ -15,6 +15,10 @@ import { definedFields } from './values.ts';
 export const impliedFieldsOf = memoized(({ impliesDefaults, fields }: CollectionDefinition): readonly ImpliedField[] =>
   impliesDefaults ? impliedAmong(fields) : [],
 );
+
+/** Whether a missing value reads the default of its field. Without collections, there are no defaults. */
+export const readsDefaults = ({ collections }: DefinedCollections): boolean =>
+  collections.some(({ impliesDefaults }) => impliesDefaults);
 
 /** Has only the collections with such fields. */
 export const impliedByCollection = (

@@ -133,20 +133,26 @@ export type CollectionSources = Readonly<Record<string, CollectionSource>>;
 export interface SiteOptions<Sources extends CollectionSources = CollectionSources> {
   /** The shape of the schema that users see. */
   readonly api?: {
-    /** False: it has only the fields of `typeDefs` and `extend`. Devices sync as before, and the admin keeps all. */
+    /**
+     * False: it has only the fields of `typeDefs` and `extend`. Devices sync as before, and the admin keeps all.
+     * If `typeDefs` defines a root type, such as `type Query`, you must choose. Otherwise the default is true.
+     */
     readonly generated?: boolean | undefined;
     /** False: a plain `Error` that a resolver throws reaches the client with its message. */
     readonly maskErrors?: boolean | undefined;
-    /** False: it has no generic and no admin fields. The console, the commands and the adapters work all the same. */
+    /**
+     * True: it has the generic fields and those of the admin, which is the default only without collections. The
+     * console, the commands and the adapters work either way.
+     */
     readonly generic?: boolean | undefined;
     /**
-     * True: required fields are non-null in outputs. A document that lacks one reads its default, or else is left out
-     * of typed reads.
+     * False: all fields are nullable in outputs. By default, required fields are non-null, and a document that lacks
+     * one reads its default, or else is left out of typed reads.
      */
     readonly nonNull?: boolean | undefined;
     /**
-     * With `nonNull`. False: no default stands in for a missing value, so rules, exports and the generic API get each
-     * document as it is stored. True: defaults stand in, even if that opens documents which 0.2.0 kept closed.
+     * The answer to a start that stops because defaults could open stored documents. False: no default stands in for a
+     * missing value. True: defaults stand in, also in rules.
      */
     readonly readDefaults?: boolean | undefined;
   };

@@ -1,5 +1,5 @@
 /**
- * D12. With `api: { nonNull: true }`, required fields are non-null in outputs. A document is complete if it has a value
+ * D12. Required fields are non-null in outputs, unless `api.nonNull` is false. A document is complete if it has a value
  * of the right kind in each of them, and typed reads leave out all others.
  */
 import { memoized } from '../common/memoized.ts';

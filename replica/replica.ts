@@ -158,8 +158,8 @@ export interface Replica {
   readonly counters: ReplicaCounters;
   /** The indexes of a collection, whole or not. @throws {StoreUnavailableError} before it is ready */
   indexStatuses(collection: string): readonly IndexStatus[];
-  /** D52. Whether release 0.3.0 has indexed its table with implied values. @throws {StoreUnavailableError} */
-  readonly hasUncheckedDefaults: boolean;
+  /** The `releasedMarks` of the indexes that its table had when it was opened. @throws {StoreUnavailableError} */
+  readonly storedIndexMarks: ReadonlySet<string>;
   /** Called at most once a second, and when a peer comes or goes or the connection changes. */
   watchStatus(changed: () => void): Disposable;
   /** Resolves when the replica is ready (has caught up), or is closed before that. */

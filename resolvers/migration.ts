@@ -45,7 +45,7 @@ export function migrateDocuments(
   if (defaults && !definition?.impliesDefaults)
     throw new BadUserInputError(
       'collection',
-      `${collection} reads no defaults: name a collection that is defined with api.nonNull, and without readDefaults: false`,
+      `${collection} reads no defaults: name a defined collection, and turn off neither api.nonNull nor api.readDefaults`,
     );
   if (definition === undefined || !(defaults || definition.migrate))
     throw new BadUserInputError('collection', `${collection} has no migrate at this replica: deploy it first`);

@@ -8,7 +8,6 @@ import { hubSite } from '../resolvers/constraints/deciders.ts';
 import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
 import { needDeciders } from './deciders/key-scope.ts';
-import type { UpgradeCheck } from './defaults/upgrade-check.ts';
 import { Duplicates } from './duplicates.ts';
 import { isLoopback } from './http/origin-policy.ts';
 import { keepEndedSessions } from './identity/ended-sessions.ts';
@@ -18,6 +17,7 @@ import { type HubContact, hubContactOf, SiteLinks } from './inspection/site-link
 import type { Jobs } from './jobs/jobs.ts';
 import type { JobAccess } from './jobs/tools.ts';
 import { wait } from './jobs/waiting.ts';
+import type { UpgradeCheck } from './migrations/defaults/upgrade-check.ts';
 import type { Minimums } from './minimums/minimums.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import { openPasses } from './passes.ts';

@@ -12,5 +12,8 @@ export default defineCollections(
       { access: { read: access, create: access, update: access, remove: access } },
     ),
   },
-  { otherCollections: { access: { read: signedIn, create: signedIn, update: signedIn, remove: signedIn } } },
+  {
+    api: { generic: true },
+    otherCollections: { access: { read: signedIn, create: signedIn, update: signedIn, remove: signedIn } },
+  },
 );

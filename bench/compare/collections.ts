@@ -17,4 +17,4 @@ export const collections = {
   ),
 };
 
-export default defineCollections(collections);
+export default defineCollections(collections, { api: { generic: true } });

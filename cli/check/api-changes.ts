@@ -33,7 +33,7 @@ export function genericChanges(before: GraphQLSchema, after: GraphQLSchema): rea
 
 const fillingSteps = [
   'If one value suits the documents that have none, give the field that default. Otherwise:',
-  '1. Deploy the field without required, or without api.nonNull, and give these documents a value.',
+  '1. Deploy the field without required, or with api: { nonNull: false }, and give these documents a value.',
   '2. Deploy this change.',
 ];
 

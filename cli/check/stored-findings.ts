@@ -58,6 +58,20 @@ function count(counted: Count, document: ValueObject): void {
   counted.remedy ??= counted.remedyFor?.(document);
 }
 
+/** Shows its progress. @throws {RefusedError} @throws {UnusableServerError} */
+export async function* documentsIn(
+  server: Server,
+  collection: string,
+  stopped: AbortSignal,
+): AsyncGenerator<ValueObject> {
+  using report = reportProgress(1);
+  const pages = exportPages(pageReaderOf(server, collection), stopped, (read, total) =>
+    report.update(read.documents / Math.max(total, 1), read.documents),
+  );
+  for await (const lines of pages)
+    for (const line of lines.split('\n')) if (line !== '') yield objectFromJson(parseExactly(line), 'document');
+}
+
 /**
  * Reads all documents of a collection once.
  * @param removed the keypaths that are defined on the server, and will not be any more
@@ -77,17 +91,10 @@ export async function findingsIn(
     }),
   );
   const keys = uniqueKeysOf(definition).map((key) => new SharedValues(key));
-  using report = reportProgress(1);
-  const pages = exportPages(pageReaderOf(server, collection), stopped, (read, total) =>
-    report.update(read.documents / Math.max(total, 1), read.documents),
-  );
-  for await (const lines of pages) {
-    for (const line of lines.split('\n')) {
-      if (line === '') continue;
-      const document = objectWithImplied(objectFromJson(parseExactly(line), 'document'), impliedFieldsOf(definition));
-      for (const each of counted) count(each, document);
-      for (const key of keys) key.add(document);
-    }
+  for await (const stored of documentsIn(server, collection, stopped)) {
+    const document = objectWithImplied(stored, impliedFieldsOf(definition));
+    for (const each of counted) count(each, document);
+    for (const key of keys) key.add(document);
   }
   const fieldOf = (path: Path) => (path.length === 0 ? undefined : formatKeypath(path));
   const findings: readonly Finding[] = [

@@ -15,8 +15,9 @@ import { argumentChanges } from '../check/argument-changes.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
 import { deployedExposure } from '../check/deployed-exposure.ts';
-import { type Deployed, deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
+import { deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
 import { deployedScopeChanges } from '../check/scope-changes.ts';
+import { startQuestion } from '../check/start-question.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
 import { isRecord, Server, UnusableServerError } from '../client/server.ts';
@@ -49,7 +50,8 @@ export const command = new Command('check')
         ...genericChanges(before, after),
       ];
       const deployed = await deployedDefinitions(server, warn);
-      const ofAccess = await deployedAccessChanges(server, deployed, definitions);
+      const exposure = await deployedExposure(server, warn);
+      const ofAccess = exposure && accessChanges(exposure, deployed ?? new Map(), definitions);
       const found = [
         ...(ofAccess ?? []),
         ...withOptionChanges(shown, deployed, definitions),
@@ -64,7 +66,10 @@ export const command = new Command('check')
       );
       if (names.length > 0)
         console.log(`\nAfter the deploy, run migrate over these documents: npx tideline migrate ${names.join(' ')}`);
-      const isHarmful = changes.some(({ effect }) => effect !== 'additive' && effect !== 'wider');
+      const question = exposure && (await startQuestion(server, exposure, definitions, stopped));
+      if (question) console.log(['\nThe server would not start, and say:', ...question].join('\n'));
+      const isHarmful =
+        question !== undefined || changes.some(({ effect }) => effect !== 'additive' && effect !== 'wider');
       const mayBeWider = ofAccess === undefined || changes.some(({ effect }) => effect === 'wider');
       process.exitCode = isHarmful || (failOnWiderAccess && mayBeWider) ? 1 : 0;
     } catch (error) {
@@ -74,17 +79,6 @@ export const command = new Command('check')
   });
 
 const warn = (warning: string): void => console.log(`Warning: ${warning}.\n`);
-
-/** Undefined if the server does not tell its rules. */
-async function deployedAccessChanges(
-  server: Server,
-  deployed: Deployed | undefined,
-  definitions: Definitions,
-): Promise<readonly Change[] | undefined> {
-  const exposure = await deployedExposure(server, warn);
-  if (exposure === undefined) return undefined;
-  return accessChanges(exposure, deployed ?? new Map(), definitions);
-}
 
 async function deployedSchema(server: Server, url: string): Promise<GraphQLSchema> {
   const data = await server.ask(getIntrospectionQuery({ schemaDescription: true, inputValueDeprecation: true }), {});

@@ -12,8 +12,8 @@ import { checkComplete } from '../../server/backup/gaps.ts';
 import { openPlace } from '../../server/backup/place.ts';
 import type { Place } from '../../server/backup/place-port.ts';
 import { openBlobStore } from '../../server/blob-store.ts';
-import { record, recordedAt } from '../../server/defaults/site-record.ts';
 import { carry } from '../../server/erasure/carried.ts';
+import { hasReadDefaults, record } from '../../server/migrations/defaults/site-record.ts';
 import { SinkRecords } from '../../server/sinks/records.ts';
 import type { Blobs } from '../../uploads/blobs/blobs.ts';
 import { markDetached } from '../../uploads/blobs/outside.ts';
@@ -76,8 +76,8 @@ export async function restore(
     if (isDetached || erasures.erased.length > 0)
       await openEmbedded(folder, contents, async (replica) => {
         if (isDetached) await pauseSinks(replica, configuration);
-        // D52. The copy is opened without definitions, so it loses the indexes that show a backup of 0.3.0.
-        if (replica.hasUncheckedDefaults && recordedAt(replica) === undefined) await record(replica, true);
+        // The copy is opened without definitions, so it loses the indexes which prove that the site read defaults.
+        if (hasReadDefaults(replica)) await record(replica, true);
         await carry(replica, erasures.erased);
       });
     const { blobs, close } = await openParts(async (closers) => ({

@@ -3,8 +3,6 @@ import type { Head } from '../crdt/version.ts';
 
 /** What a backup needs of a data folder. */
 export interface CopiedFolder {
-  /** D52. Whether release 0.3.0 has opened the folder. */
-  readonly hasUncheckedDefaults?: boolean;
   /** The folder has its site's log up to here. Undefined before a new replica's first checkpoint. */
   head(): Promise<Head | undefined>;
   /** Copies its store as of one commit. @param target an existing folder without a store */

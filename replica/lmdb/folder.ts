@@ -17,7 +17,6 @@ import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { CopiedFolder } from './copied-folder.ts';
 import { identityOfFile } from './file-identity.ts';
 import { flushNames } from './flush-names.ts';
-import { noteGate } from './gate-note.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog, logHeadIn } from './log.ts';
@@ -79,7 +78,6 @@ export interface DataFolder extends CopiedFolder {
 export async function openDataFolder(options: DataFolderOptions): Promise<DataFolder> {
   const path = await makeFolder(options.path);
   await checkPermissions(path);
-  const hasUncheckedDefaults = await noteGate(path).catch((error: unknown) => Promise.reject(unopenable(path, error)));
   const store = openStore(path);
   try {
     await flushNames(path, dirname(path));
@@ -109,7 +107,6 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
       };
       return {
         path,
-        hasUncheckedDefaults,
         log: moves ? undefined : log,
         journal,
         tables,

@@ -127,8 +127,8 @@ class RunningReplica implements Replica {
     return prefix.documents.indexes.statusesOf(collection, durable.count(collection));
   }
 
-  get hasUncheckedDefaults(): boolean {
-    return this.#check().state.prefix.documents.indexes.hasUncheckedDefaults;
+  get storedIndexMarks(): ReadonlySet<string> {
+    return this.#check().state.prefix.documents.indexes.storedMarks;
   }
 
   watchStatus(changed: () => void): Disposable {

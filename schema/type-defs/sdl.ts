@@ -45,6 +45,23 @@ function lacksUpload(documents: readonly DocumentNode[]): boolean {
   return !isDeclared && firstUseOf('Upload', documents)?.kind === Kind.NAMED_TYPE;
 }
 
+/**
+ * Declares those of these types that the documents only extend, because GraphQL extends only what is declared.
+ * @param generated the names of object types that the server has without `typeDefs`
+ */
+export function withExtendedTypes(
+  documents: readonly DocumentNode[],
+  generated: readonly string[],
+): readonly DocumentNode[] {
+  const definitions = documents.flatMap((document) => document.definitions);
+  const declared = new Set(definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value));
+  const extended = new Set(
+    definitions.filter((node) => node.kind === Kind.OBJECT_TYPE_EXTENSION).map(({ name }) => name.value),
+  );
+  const lacking = generated.filter((name) => extended.has(name) && !declared.has(name));
+  return [...lacking.map((name) => parse(`type ${name}`, { noLocation: true })), ...documents];
+}
+
 /** The tag `gql` strips a document's nodes of their lines, so its text is parsed anew. */
 function textOf(given: string | TypeDocument): string {
   if (typeof given === 'string') return given;

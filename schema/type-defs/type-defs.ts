@@ -9,6 +9,7 @@ import {
   isIntrospectionType,
   isObjectType,
   isSpecifiedDirective,
+  Kind,
   validateSchema,
   visit,
 } from 'graphql';
@@ -21,20 +22,23 @@ import { completed } from './completion.ts';
 import { type FieldScope, resolutionsOf } from './field-resolvers.ts';
 import { PothosTypes } from './pothos-types.ts';
 import { ResolverMaps } from './resolver-maps.ts';
-import { documentsOf, placeOf, schemaOf } from './sdl.ts';
+import { documentsOf, placeOf, schemaOf, withExtendedTypes } from './sdl.ts';
 import { serverContexts } from './server-context.ts';
 
 /** @throws {DefinitionError} lists all faults, one per line, each with its place */
 export function readTypeDefs(own: OwnSchema, definitions: Definitions, issueToken: IssueToken): DeclaredTypes {
   const documents = documentsOf(own);
-  const sdl = schemaOf(documents, own);
-  refuse(faultsOf(sdl, definitions));
+  const generated = ['Query', 'Mutation', 'Subscription', ...definitions.collections.map(({ type }) => type)];
+  const sdl = schemaOf(withExtendedTypes(documents, generated), own);
+  const undecided = undecidedApi(documents, sdl, definitions);
+  const misfits = faultsOf(sdl, definitions);
+  if (misfits.length > 0) refuse([...misfits, ...undecided]);
   const maps = new ResolverMaps(own, sdl);
   const faults = [...maps.faults(definitions.extend !== undefined)];
   const scope: FieldScope = { sdl, definitions, maps, contextOf: serverContexts(issueToken), faults };
   const types = Object.values(sdl.getTypeMap()).filter((type) => !isIntrospectionType(type));
   const resolutions = resolutionsOf(types.filter(isObjectType), scope);
-  refuse(faults);
+  refuse([...faults, ...undecided]);
   return {
     // A plugin may implement the directives.
     warnings: definitions.plugins ? [] : directiveWarnings(documents, sdl),
@@ -60,6 +64,21 @@ function faultsOf(sdl: GraphQLSchema, { collections }: Definitions): readonly st
     return `${placeOf(declared.astNode)}: ${type} is no object type, so it cannot show the collection ${name}: ${remedy}`;
   });
   return [...errors.map(({ nodes, message }) => `${placeOf(nodes?.at(-1))}: ${message}`), ...taken];
+}
+
+/** A ported schema may keep its checks in resolvers, and generated fields would lead users around them. */
+function undecidedApi(documents: readonly DocumentNode[], sdl: GraphQLSchema, { api }: Definitions): readonly string[] {
+  if (api.stated.generated !== undefined) return [];
+  const roots = [sdl.getQueryType(), sdl.getMutationType(), sdl.getSubscriptionType()].map((type) => type?.name);
+  const root = documents
+    .flatMap(({ definitions }) => definitions.filter((node) => node.kind === Kind.OBJECT_TYPE_DEFINITION))
+    .find(({ name }) => roots.includes(name.value));
+  if (root === undefined) return [];
+  return [
+    `${placeOf(root)}: ${root.name.value} is a root type of your own, so choose in the options of defineCollections what users get:`,
+    '  api: { generated: false }  only your fields',
+    '  api: { generated: true }   also the generated queries and mutations, which go around your resolvers',
+  ];
 }
 
 /** Many servers keep checks in directives such as `@auth`. An app must not lose those without a word. */

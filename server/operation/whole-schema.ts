@@ -22,7 +22,7 @@ function isOfAdmin({ principal, extensions }: OperationRequest, rights: Rights):
 }
 
 /**
- * For `api: { generic: false }`, which only tidies the schema: the rules protect the documents. A command with a user's
+ * Hiding the generic API only tidies the schema: the rules protect the documents. A command with a user's
  * token asks for `generic`.
  */
 export function needsGenericApi(request: OperationRequest, query: string, rights: Rights): boolean {

@@ -6,10 +6,13 @@ import { socketTo } from '../server/telemetry/team.ts';
 
 const own = signedIn({ owner: { eq: claim('sub') } });
 const fields = { owner: string(), views: counter(), fee: counter({ read: own }), creators: string() };
-const definitions = defineCollections({
-  notes: collection('Note', fields, { access: { read: signedIn } }),
-  keys: collection('AccessRule', { isRemnant: string() }),
-});
+const definitions = defineCollections(
+  {
+    notes: collection('Note', fields, { access: { read: signedIn } }),
+    keys: collection('AccessRule', { isRemnant: string() }),
+  },
+  { api: { generic: true } },
+);
 
 const forAdmin = [
   'replica { inspection { place } }',

@@ -23,7 +23,7 @@ const definitions = `
       bonus: counter(finance),
       scan: attachment(),
     }, { access: { read: own, create: own, update: own, remove: own } }),
-  });`;
+  }, { api: { generic: true } });`;
 
 let site: ClosedSite;
 let server: EmbeddedServer;

@@ -22,7 +22,7 @@ const definitions = `
     cards: collection('Card', { board: reference('boards') }, { access: { read: anyone } }),
     remarks: collection('Remark', { card: reference('cards') }, { access: { read: signedIn({ card: { is: { board: { is: isMember } } } }) } }),
     salaries: collection('Salary', { amount: string({ read: role('finance') }) }, { access: { read: anyone } }),
-  });`;
+  }, { api: { generic: true } });`;
 
 type Who = Readonly<Record<string, string>>;
 const nobody: Who = {};

@@ -10,7 +10,7 @@ const definitions = (read: string, fields = '') => `
     plans: collection('Plan', { title: string(), ${fields} members: mapOf(boolean()) }, {
       access: { read: ${read}, create: member, update: member, remove: member },
     }),
-  });`;
+  }, { api: { generic: true } });`;
 const members = definitions("[member, role('editor')]");
 
 let site: ClosedSite;

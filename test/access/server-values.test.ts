@@ -17,7 +17,7 @@ const definitions = `
       updatedAt: dateTime({ onWrite: now }) }, { access: all }),
     diaries: collection('Diary', { author }, { access: { read: own, create: signedIn, update: own } }),
     secrets: collection('Secret', { createdAt: dateTime({ onCreate: now }) }, { api: false, access: all }),
-  });`;
+  }, { api: { generic: true } });`;
 
 type Who = Readonly<Record<string, string>>;
 const [ann, bob] = [await user('ann'), await user('bob')];

@@ -22,7 +22,7 @@ const definitions = `
       access: { read: inMyTeam, create: inMyTeam, update: inMyTeam } }),
     posts: collection('Post', { likes: setOf(id()), tags: setOf(string()), blocked: setOf(id()) }, {
       access: { read: signedIn(not({ blocked: { contains: me } })), update: signedIn(true, { only: { set: [path('likes', me), 'tags'] } }) } }),
-  });`;
+  }, { api: { generic: true } });`;
 
 type Who = Readonly<Record<string, string>>;
 const [ann, bob, cy] = [await user('ann'), await user('bob'), await user('cy')];

@@ -7,6 +7,7 @@ export default defineCollections(
     clerks: collection('Clerk', { badge: string({ unique: true }), note: string() }),
   },
   {
+    api: { generic: true },
     sinks: {
       tickets: webhook({ collections: ['tickets'], urlFrom: 'TICKETS_URL', secretFrom: 'TICKETS_SECRET', batch: 20 }),
     },

@@ -118,7 +118,7 @@ it('A43: names the collections whose history gets longer', async () => {
 it('A43: names a default that rules begin to read in older documents', async () => {
   const withDefault = clinic.replace('write:', "required: true, default: 'nurse', write:");
 
-  const { stdout } = await check([withDefault], withDefault.replace('generic: false', 'generic: false, nonNull: true'));
+  const { stdout } = await check([withDefault.replace('generic: false', 'nonNull: false')], withDefault);
 
   expect(widerIn(stdout)).toEqual([`posts.job ${decides} documents that lack it read its default.`]);
 });

@@ -34,7 +34,10 @@ afterEach(() => vi.unstubAllEnvs());
 
 async function definitions(name: string, collections: string): Promise<string> {
   const path = join(folder, `${name}.ts`);
-  await writeFile(path, `import * as t from 'tideline'; export default t.defineCollections({ ${collections} });`);
+  await writeFile(
+    path,
+    `import * as t from 'tideline'; export default t.defineCollections({ ${collections} }, { api: { generic: true } });`,
+  );
   return path;
 }
 

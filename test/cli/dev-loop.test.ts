@@ -274,7 +274,7 @@ describe('env files', { timeout: 120_000 }, () => {
 
 it("--schema-file leaves the file of the app's own typeDefs unchanged", { timeout: 120_000 }, async () => {
   await using folder = await temporaryFolder();
-  const sdl = '# A comment of the app\ntype Query { hi: String }\n';
+  const sdl = '# A comment of the app\nextend type Query { hi: String }\n';
   const ownSchema = "typeDefs: readFileSync('schema.graphql', 'utf8'), resolvers: { Query: { hi: () => 'hi' } }";
   await writeFiles(folder.path, {
     'schema.graphql': sdl,

@@ -32,7 +32,7 @@ export default defineCollections({
   photos: collection('Photo', { number: sequence({ reserve: 5 }), shop: reference('shops'), fans: setOf(reference('guests')) }),
   tickets: collection('Ticket', { number: sequence() }),
   posts: collection('Post', { title: string(), votes: counter(), seen: map({ times: counter() }) }),
-});`;
+}, { api: { generic: true } });`;
 
 let server: TestServer;
 let folder: string;

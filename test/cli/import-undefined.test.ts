@@ -8,7 +8,7 @@ import { adminSecret, jwtSecret } from '../server/identity/tokens.ts';
 import { openServer } from '../servers/tideline.ts';
 import { runCommand } from './start-script.ts';
 
-const ownSchema = "typeDefs: 'type Query { hi: String }', resolvers: { Query: { hi: () => '' } }";
+const ownSchema = "typeDefs: 'extend type Query { hi: String }', resolvers: { Query: { hi: () => '' } }";
 const withoutGenerated = `${ownSchema}, api: { generated: false }`;
 
 async function openSite(siteOptions: string, collectionOptions = '') {

@@ -107,7 +107,7 @@ describe('import', () => {
   it('rejects a document whose counter is below its min, and imports all others', async () => {
     const COLLECTIONS = await file('stock.ts', [
       "import { collection, counter, defineCollections } from 'tideline';",
-      "export default defineCollections({ stock: collection('Item', { left: counter({ min: 0 }) }) });",
+      "export default defineCollections({ stock: collection('Item', { left: counter({ min: 0 }) }) }, { api: { generic: true } });",
     ]);
     await using shop = await openServer({ COLLECTIONS });
     const path = await file(

@@ -13,7 +13,7 @@ import { runCommand } from './start-script.ts';
 const sourceWith = (rule: string) => `import * as t from 'tideline';
   const votes = t.collection('Vote', { topic: t.string() }, { access: { read: t.anyone, create: ${rule} } });
   export default t.defineCollections({ votes }, {
-    typeDefs: 'type Mutation { vote: ID }',
+    typeDefs: 'extend type Mutation { vote: ID }',
     resolvers: { Mutation: { vote: (_, __, { upsert }) => upsert('votes', {})._id } },
   });`;
 

@@ -80,8 +80,8 @@ const source = defineCollections(
 
 it('the definitions of an application fit together', () => {
   const definitions = checkDefinitions(source);
-  // Five declared ones, the keys of `members`, and the unsettled documents of both collections.
-  expect(definitions.indexes).toHaveLength(8);
+  // Five declared ones, the keys of `members`, and the unsettled and the incomplete documents of both collections.
+  expect(definitions.indexes).toHaveLength(10);
   const types = buildSchema(definitions).getTypeMap();
   const sdl = ['Note', 'Project', 'NoteFilter', 'ProjectFilter', 'ProjectReferenceFilter', 'NoteReferencesFilter'];
   expect(sdl.filter((name) => types[name] === undefined)).toEqual([]);

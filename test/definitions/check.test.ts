@@ -43,6 +43,8 @@ describe('definitions', () => {
       indexes: [],
       type: 'Person',
       description: 'Who we know.',
+      nonNull: true,
+      impliesDefaults: true,
       fields: {
         name: { kind: 'string', description: 'Given name.' },
         tags: { kind: 'list', of: { kind: 'string', description: undefined }, description: undefined },

@@ -16,7 +16,7 @@ async function openWith(collections: string): Promise<EmbeddedServer> {
   const COLLECTIONS = join(folder, 'collections.ts');
   await writeFile(
     COLLECTIONS,
-    `import * as t from 'tideline'; export default t.defineCollections({ ${collections} });`,
+    `import * as t from 'tideline'; export default t.defineCollections({ ${collections} }, { api: { generic: true } });`,
   );
   return openServer({ DATA_DIR: join(folder, 'data'), COLLECTIONS });
 }

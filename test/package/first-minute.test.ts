@@ -8,7 +8,6 @@ import { drop, faultsOf } from '../browser/console/stage.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { program } from '../servers/programs.ts';
-import { clientOf } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 import { type App, cloneInto, emptyFolder, installMilliseconds } from './installed.ts';
 
@@ -128,6 +127,11 @@ it('A definition that cannot be saved imports nothing', async () => {
   await button(page, 'Save and import').click();
 
   await page.getByText('would not load, so it stays as it is').waitFor();
-  const { data } = await clientOf(consoleUrl.origin).ask('{ documents(collection: "car") { totalCount } }');
-  expect(data).toEqual({ documents: { totalCount: 0 } });
+  const query = '{ documents(collection: "car") { totalCount } }';
+  const answer = await fetch(`${consoleUrl.origin}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ query, extensions: { asAdmin: true } }),
+  });
+  expect(await answer.json()).toMatchObject({ data: { documents: { totalCount: 0 } } });
 });

@@ -1,24 +1,29 @@
-/** D51. Release 0.2.0 lets no default stand in for a missing value, and 0.3.0 does. Neither records that. */
+/** An upgrade opens no document that was closed, although a missing value begins to read its field's default. */
 import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { command as backup } from '../../cli/commands/backup.ts';
+import { command as check } from '../../cli/commands/check.ts';
 import { command as restore } from '../../cli/commands/restore.ts';
 import * as t from '../../definitions/language.ts';
 import { createTideline } from '../../server/embedded.ts';
+import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
 import { runCommand } from '../cli/start-script.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
 import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import {
+  answerOf,
   type Environment,
   listenServer,
   openServer,
   startServerProcess,
   type TestServer,
 } from '../servers/tideline.ts';
+import { lastRelease, readSite, releases, sitesOf } from './fixtures.ts';
+import { openSite } from './open-site.ts';
 import { buildRelease } from './running.ts';
 
 allowLoggedError('This start could widen access');
@@ -28,16 +33,16 @@ type Client = Pick<TestServer, 'ask' | 'url'>;
 
 let scratch: Awaited<ReturnType<typeof temporaryFolder>>;
 let redis: RedisServer;
-let v2: Release;
 let v3: Release;
+let v4: Release;
 beforeAll(async () => {
   scratch = await temporaryFolder();
   redis = await startRedis({ appendOnly: false });
-  v2 = await buildRelease('0697735b', '');
   v3 = await buildRelease('9fcc75e0', '');
+  v4 = await buildRelease(lastRelease, '');
 }, 400_000);
 afterAll(async () => {
-  for (const each of [v2, v3, redis, scratch]) await each[Symbol.asyncDispose]();
+  for (const each of [v3, v4, redis, scratch]) await each[Symbol.asyncDispose]();
 });
 afterEach(() => vi.unstubAllEnvs());
 
@@ -54,13 +59,14 @@ interface App {
 
 const audience = "audience: t.enumeration('Audience', ['ALL', 'ME'], { required: true, default: 'ALL' })";
 const first: App = { field: '', read: '[]' };
+const nonNull = { api: 'nonNull: true' };
 
 async function settingsOf(site: Environment, app: App = {}) {
   const { field = audience, read = "t.anyone({ audience: { eq: 'ALL' } })", api = '', options = '' } = app;
   const COLLECTIONS = `${newPath()}.ts`;
   const source = `import * as t from 'tideline';
     const posts = t.collection('Post', { author: t.string(), ${field} }, { access: { read: ${read} } });
-    export default t.defineCollections({ posts }, { api: { nonNull: true, ${api} }, ${options} });`;
+    export default t.defineCollections({ posts }, { api: { ${api} }, ${options} });`;
   await writeFile(COLLECTIONS, source);
   return { ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret, REPLICA_ID: randomUUID(), COLLECTIONS, ...site };
 }
@@ -86,10 +92,16 @@ async function storeDiary(release: Release, site: Environment, app = first) {
   await store(server, { _id: 'diary', author: 'ada' });
 }
 
-const publicPosts = '{ documents(collection: "posts") { nodes { _id } } }';
+/** Typed reads would leave out an incomplete document even if a rule opened it. */
+async function askAsVisitor({ url }: Client) {
+  const query = '{ documents(collection: "posts") { nodes { _id } } }';
+  const body = JSON.stringify({ query, extensions: { generic: true } });
+  const headers = { 'content-type': 'application/json' };
+  return await answerOf(await fetch(`${url}/graphql`, { method: 'POST', headers, body }));
+}
 
 async function seenByVisitor(server: Client) {
-  const { data, errors } = await server.ask(publicPosts);
+  const { data, errors } = await askAsVisitor(server);
   expect(errors).toEqual([]);
   return JSON.stringify(data).includes('diary');
 }
@@ -102,7 +114,7 @@ async function showsDiary(site: Environment, app?: App) {
 /** @returns the message with which the start stops */
 async function refusalAt(site: Environment, app?: App): Promise<string> {
   await using server = await listenServer(await settingsOf(site, app));
-  const codes = async () => (await server.ask(publicPosts)).errors.map(({ extensions }) => extensions.code);
+  const codes = async () => (await askAsVisitor(server)).errors.map(({ extensions }) => extensions.code);
   expect(await codes()).toEqual(['STORE_UNAVAILABLE']);
   const error = await server.tideline.ready.catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({ code: 'CONFIGURATION' });
@@ -123,26 +135,94 @@ async function restoredFrom(server: Client): Promise<Environment> {
 
 const oneDiary = /posts\.audience has no value in 1 document[\s\S]*readDefaults: false[\s\S]*readDefaults: true/;
 
-describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', () => {
+describe.each(releases())('a site that %s stored without nonNull', (release) => {
+  const definitions = `import * as t from 'tideline';
+    const access = { read: t.anyone({ audience: { eq: 'ALL' } }) };
+    export default t.defineCollections({ things: t.collection('Thing', { ${audience} }, { access }) });`;
+
+  it.each(sitesOf(release).filter((name) => /^(embedded|redis|replica|backup)$/.test(name)))(
+    'does not start while a default would open its documents: %s',
+    async (name) => {
+      await using ownRedis = await startRedis({ appendOnly: false });
+      await using stored = await openSite(release, { ...readSite(release, name), definitions }, ownRedis);
+
+      await expect(stored.serve()).rejects.toThrow(/things\.audience has no value in \d+ documents/);
+    },
+  );
+});
+
+describe('a site that 0.4.0 ran without nonNull, whose rule tests a field that a document lacks', () => {
   it('stops each start until an option decides, and then remembers that the default counts', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    await storeDiary(v4, site);
     {
-      await using released = await v2.start(await settingsOf(site));
+      await using released = await v4.start(await settingsOf(site));
       expect(await seenByVisitor(released)).toBe(false);
     }
 
     expect(await refusalAt(site)).toMatch(oneDiary);
-    expect(await refusalAt(site)).toMatch(oneDiary);
+    expect(await refusalAt(site, nonNull)).toMatch(oneDiary);
     expect(await showsDiary(site, { api: 'readDefaults: false' })).toBe(false);
-    expect(await refusalAt(site)).toMatch(oneDiary);
+    expect(await showsDiary(site, { api: 'nonNull: false' })).toBe(false);
+    expect(await refusalAt(site)).toContain('api: { nonNull: false }');
     expect(await showsDiary(site, { api: 'readDefaults: true' })).toBe(true);
     expect(await showsDiary(site)).toBe(true);
+    expect(await showsDiary(site, { api: 'nonNull: false' })).toBe(false);
+    expect(await refusalAt(site, nonNull)).toMatch(oneDiary);
+  });
+
+  it.for([newSite, newRedisSite])('stops although the site has recorded a guarded field: %o', async (siteOf) => {
+    const site = siteOf();
+    const pay = 'pay: t.int({ read: [] })';
+    await storeDiary(v4, site, { ...first, field: pay });
+
+    expect(await refusalAt(site, { field: `${audience}, ${pay}` })).toMatch(oneDiary);
+  });
+
+  it.for([newSite, newRedisSite])('stops although the site once ran with nonNull: %o', async (siteOf) => {
+    const site = siteOf();
+    await storeDiary(v4, site, { ...first, ...nonNull, field: 'rank: t.int({ required: true, default: 1 })' });
+    {
+      await using released = await v4.start(await settingsOf(site));
+      await store(released, { _id: 'news' });
+      expect(await seenByVisitor(released)).toBe(false);
+    }
+
+    // The first start builds indexes over the defaults, which must prove nothing to the second.
+    expect(await refusalAt(site)).toMatch(oneDiary);
+    expect(await refusalAt(site)).toMatch(oneDiary);
+  });
+
+  it('lists each field at once, as tideline check does before the deploy', async () => {
+    const site = newSite();
+    const options = 'history: { days: 1 }';
+    await storeDiary(v4, site, { ...first, options });
+    const field = `${audience}, isShared: t.boolean({ required: true, default: true })`;
+    const app = {
+      field,
+      options,
+      read: "[t.anyone({ audience: { eq: 'ALL' } }), t.signedIn({ isShared: { eq: true } })]",
+    };
+    const checked = async (server: Client, api = '') => {
+      for (const [name, value] of Object.entries(await settingsOf({}, { ...app, api }))) vi.stubEnv(name, value);
+      return await runCommand(check, '--url', server.url);
+    };
+    const cases = ['audience', 'isShared']
+      .map((name) => `  posts.${name} has no value in 1 document and 1 version of the history\n`)
+      .join('');
+    {
+      await using released = await v4.start(await settingsOf(site, app));
+      expect(await checked(released)).toMatchObject({ code: 1, stdout: expect.stringContaining(cases) });
+      expect((await checked(released)).stdout).toContain('api: { readDefaults: false }');
+      expect((await checked(released, 'readDefaults: true')).stdout).not.toContain('would not start');
+    }
+
+    expect(await refusalAt(site, app)).toContain(cases);
   });
 
   it('shows documents as they are stored with readDefaults: false, and needs no option once they have values', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    await storeDiary(v4, site);
     {
       await using server = await openServer(await settingsOf(site, { api: 'readDefaults: false' }));
       const lacking =
@@ -158,7 +238,7 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
 
   it('ends the process with the question', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    await storeDiary(v4, site);
 
     await using child = startServerProcess(await settingsOf(site));
 
@@ -168,11 +248,11 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
 
   it('rejects `ready` of createTideline, whose feeds stay closed too', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    await storeDiary(v4, site);
     const fields = { audience: t.string({ required: true, default: 'ALL' }) };
     const posts = t.collection('Post', fields, { access: { read: t.anyone({ audience: { eq: 'ALL' } }) } });
     const sinks = { news: t.feed({ collections: ['posts'], read: t.anyone }) };
-    const collections = t.defineCollections({ posts }, { api: { nonNull: true }, sinks });
+    const collections = t.defineCollections({ posts }, { sinks });
     const logger = { info() {}, warn() {}, error() {} };
 
     const tideline = await createTideline({ collections, dataDir: site.DATA_DIR, jwtSecret, logger });
@@ -185,8 +265,8 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
 
   it('stops a new replica in a rolling upgrade, while the old one goes on', async () => {
     const site = newRedisSite();
-    await storeDiary(v2, site);
-    await using released = await v2.start(await settingsOf(site));
+    await storeDiary(v4, site);
+    await using released = await v4.start(await settingsOf(site));
 
     const refusals = await Promise.all([refusalAt(site), refusalAt(site)]);
 
@@ -199,8 +279,8 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
 
   it('stops after a restore of its backup', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
-    await using released = await v2.start(await settingsOf(site));
+    await storeDiary(v4, site);
+    await using released = await v4.start(await settingsOf(site));
 
     const restored = await restoredFrom(released);
 
@@ -210,7 +290,7 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
 
   it("stops if only a field's rule or a spoke's scope tests the field, also a second time", async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    await storeDiary(v4, site);
     const guarded = {
       read: 't.anyone',
       field: `${audience}, text: t.string({ read: t.anyone({ audience: { eq: 'ALL' } }) })`,
@@ -222,7 +302,7 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
 
   it('stops if only a rule for writing, or a rule behind a reference, tests the field', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    await storeDiary(v4, site);
     const isPublic = "{ audience: { eq: 'ALL' } }";
     const written = { read: 't.anyone', field: `${audience}, text: t.string({ write: t.signedIn(${isPublic}) })` };
     const referred = {
@@ -237,62 +317,100 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
     const site = newSite();
     const options = 'history: { days: 1 }';
     {
-      await using released = await v2.start(await settingsOf(site, { ...first, options }));
+      await using released = await v4.start(await settingsOf(site, { ...first, options }));
       await store(released, { _id: 'diary', author: 'ada' });
       await store(released, { _id: 'diary', audience: 'ALL' });
     }
 
     expect(await refusalAt(site, { options })).toContain('posts.audience has no value in 2 versions of the history');
   });
+
+  it('stops if only the stored events of a feed lack the field', async () => {
+    const site = newSite();
+    const options = "sinks: { news: t.feed({ collections: ['posts'], read: t.anyone }) }";
+    {
+      await using released = await v4.start(await settingsOf(site, { ...first, options }));
+      await store(released, { _id: 'diary', author: 'ada' });
+      await store(released, { _id: 'diary', audience: 'ME' });
+    }
+
+    expect(await refusalAt(site, { options })).toMatch(/posts\.audience has no value in \d stored events?/);
+  });
+
+  it('stops its hub and its spoke, each by its own copy', async () => {
+    const options = 'spokes: { shop: { posts: { read: true } } }';
+    const hubSite = newSite();
+    await storeDiary(v4, hubSite, { ...first, options });
+    {
+      await using hub = await v4.start(await settingsOf(hubSite, { options }));
+      const HUB_TOKEN = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, jwtSecret);
+      const spokeSite = { ...newSite(), HUB_URL: hub.url, HUB_TOKEN, REPLICA_ID: 'till' };
+      {
+        await using spoke = await v4.start(await settingsOf(spokeSite, { options }));
+        expect(await asAdmin(spoke, '{ posts { totalCount } }')).toEqual({ posts: { totalCount: 1 } });
+        expect(await seenByVisitor(spoke)).toBe(false);
+      }
+      expect(await refusalAt(spokeSite, { options })).toMatch(oneDiary);
+    }
+
+    expect(await refusalAt(hubSite, { options })).toMatch(oneDiary);
+  });
 });
 
-describe('D52: a start without a question', () => {
-  it('follows 0.2.0 if no rule tests the field', async () => {
+describe('a site of 0.3.0 without nonNull', () => {
+  it('stops, although it has a guarded field, and a replica of 0.3.0 has made its folder', async () => {
     const site = newSite();
-    await storeDiary(v2, site);
+    const pay = 'pay: t.int({ read: [] })';
+    await storeDiary(v3, site, { ...first, field: pay });
+
+    expect(await refusalAt(site, { field: `${audience}, ${pay}` })).toMatch(oneDiary);
+  });
+});
+
+describe('a start without a question', () => {
+  /** Deploys the field with `nonNull`, so that the release shows the diary by its default. */
+  async function openDiary(release: Release, site: Environment) {
+    await storeDiary(release, site, { ...first, ...nonNull });
+    const server = await release.start(await settingsOf(site, nonNull));
+    await store(server, { _id: 'news' });
+    expect(await seenByVisitor(server)).toBe(true);
+    return server;
+  }
+
+  it('follows if no rule tests the field', async () => {
+    const site = newSite();
+    await storeDiary(v4, site);
 
     expect(await showsDiary(site, { read: 't.anyone' })).toBe(true);
     // The site is checked once, so a later rule is the decision of its deploy.
     expect(await showsDiary(site)).toBe(true);
   });
 
-  it('follows 0.2.0 if all documents have the field', async () => {
+  it('follows if all documents have the field', async () => {
     const site = newSite();
-    await storeDiary(v2, site, {});
+    await storeDiary(v4, site, {});
 
     expect(await showsDiary(site)).toBe(true);
   });
 
-  it('follows 0.3.0 in its data folder', async () => {
-    const site = newSite();
-    await storeDiary(v3, site);
-
-    expect(await showsDiary(site)).toBe(true);
-  });
-
-  it('follows 0.3.0 beside one of its replicas', async () => {
-    const site = newRedisSite();
-    await storeDiary(v2, site);
-    {
-      await using _ = await v3.start(await settingsOf(site));
-      expect(await showsDiary(site)).toBe(true);
-    }
-
-    expect(await showsDiary(site)).toBe(true);
-  });
-
-  it('follows 0.3.0 in Redis alone, if it has recorded a guarded field', async () => {
-    const site = newRedisSite();
-    await storeDiary(v3, site, { ...first, field: 'pay: t.int({ read: [] })' });
-
-    expect(await showsDiary(site)).toBe(true);
-  });
-
-  it.for([newSite, newRedisSite])('follows a restore of a backup of 0.3.0: %o', async (siteOf) => {
+  it.for([newSite, newRedisSite])('follows 0.4.0 with nonNull, which the app then removes: %o', async (siteOf) => {
     const site = siteOf();
-    await storeDiary(v2, site);
-    await using released = await v3.start(await settingsOf(site));
-    await store(released, { _id: 'news' });
+    await (await openDiary(v4, site))[Symbol.asyncDispose]();
+
+    expect(await showsDiary(site, nonNull)).toBe(true);
+    expect(await showsDiary(site)).toBe(true);
+  });
+
+  it.for(['0.3.0', '0.4.0'])('follows %s with nonNull in its data folder, also without the option', async (version) => {
+    const site = newSite();
+    await (await openDiary(version === '0.3.0' ? v3 : v4, site))[Symbol.asyncDispose]();
+
+    expect(await showsDiary(site)).toBe(true);
+  });
+
+  it.for([newSite, newRedisSite])('follows a restore of a backup of 0.3.0 with nonNull: %o', async (siteOf) => {
+    const site = siteOf();
+    await using released = await openDiary(v3, site);
 
     vi.stubEnv('NAMESPACE', 'NAMESPACE' in site ? site.NAMESPACE : 'tideline');
     const restored = async () => ({ ...(await restoredFrom(released)), NAMESPACE: String(process.env.NAMESPACE) });

@@ -12,6 +12,12 @@ import { type Environment, openServer, type TestServer } from '../servers/tideli
 import { readCollections, type StoredSite, writeFiles } from './fixtures.ts';
 import { loadRedis } from './redis-dump.ts';
 
+/** The upgrade step of an app whose clients use the generic API, as the recorded requests do. */
+const withGenericApi = (definitions: string): string => `${definitions.replace('export default', 'const released =')};
+  const key = Symbol.for('tideline.siteOptions');
+  const options = released[key] ?? {};
+  export default { ...released, [key]: { ...options, api: { generic: options.api?.generated !== false, ...options.api } } };`;
+
 export async function openSite(release: string, site: StoredSite, redis?: RedisServer) {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   const settings = {
@@ -23,7 +29,7 @@ export async function openSite(release: string, site: StoredSite, redis?: RedisS
   const system = openSystem('silent');
   const since = Date.now() - site.madeAt;
   const timers = { ...system.timers, now: () => Date.now() - since };
-  await writeFile(settings.COLLECTIONS, site.definitions ?? readCollections(release));
+  await writeFile(settings.COLLECTIONS, withGenericApi(site.definitions ?? readCollections(release)));
   if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
   if (site.redis) await loadRedis(there(redis, 'Redis').client, site.redis);
   if (site.backup) {

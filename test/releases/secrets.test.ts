@@ -20,7 +20,7 @@ function definitionsIn(t: typeof language, more = {}) {
   const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
   return t.defineCollections(
     { users: t.collection('User', { name: t.string() }), ...more },
-    { history: { days: 30 }, otherCollections: { access } },
+    { api: { generic: true }, history: { days: 30 }, otherCollections: { access } },
   );
 }
 

@@ -82,8 +82,14 @@ export interface ApiOptions extends Partial<Given> {
 
 const elapsed = () => performance.now();
 
+/** These tests store and inspect documents through the generic API, as any principal. Definitions may say otherwise. */
+function withGenericApi(definitions: Definitions): Definitions {
+  const { api } = definitions;
+  return { ...definitions, api: { ...api, generic: api.stated.generic ?? api.generated } };
+}
+
 export async function openApi(
-  definitions: Definitions = undefinedCollections(),
+  defined: Definitions = undefinedCollections(),
   {
     rightsOf = () => allRights,
     warns = false,
@@ -92,6 +98,7 @@ export async function openApi(
     ...given
   }: ApiOptions = {},
 ): Promise<Api> {
+  const definitions = withGenericApi(defined);
   const folder = await temporaryFolder(parentFolder);
   const implied = new ImpliedValues(impliedByCollection(definitions.collections));
   const opened = await openEmbedded(folder.path, 'a', definitions.indexes, { ...given, implied });

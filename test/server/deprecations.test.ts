@@ -4,7 +4,17 @@ import { expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { deprecationLimits } from '../../common/limits/inspection.ts';
 import { syncDocument } from '../../common/sync-documents.ts';
-import { collection, counter, int, list, map, reference, setOf, string } from '../../definitions/language.ts';
+import {
+  collection,
+  counter,
+  defineCollections,
+  int,
+  list,
+  map,
+  reference,
+  setOf,
+  string,
+} from '../../definitions/language.ts';
 import type { Deprecation } from '../../resolvers/inspection.ts';
 import { startRedis } from '../servers/redis.ts';
 import { clientOf } from '../servers/tideline.ts';
@@ -167,7 +177,7 @@ it('counts on after a restart, and anew once a field is deprecated again', async
 });
 
 it('writes nothing while nobody uses a deprecated field, and is for the admin only', async () => {
-  const site = await openSite(sources);
+  const site = await openSite(defineCollections(sources, { api: { generic: true } }));
   await listed(site);
   const { token } = site.replica;
 

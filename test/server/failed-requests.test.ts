@@ -32,7 +32,8 @@ describe('the failed requests of a site', () => {
   let a: EmbeddedServer;
   let b: EmbeddedServer;
   beforeAll(async () => {
-    const collections = await readFile(new URL('../browser/console/collections.ts', import.meta.url), 'utf8');
+    const ofConsole = await readFile(new URL('../browser/console/collections.ts', import.meta.url), 'utf8');
+    const collections = ofConsole.replace('(collections);', '(collections, { api: { generic: true } });');
     site = await openClosedSite();
     [a, b] = [await site.open('a', collections), await site.open('b', collections)];
     const upsert = 'mutation ($c: String!, $d: [JSON!]!) { upsertMany(collection: $c, documents: $d) { __typename } }';

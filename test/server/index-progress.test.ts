@@ -38,8 +38,9 @@ it('P91: the admin sees how many documents a new index lacks: in a query, a subs
   const define = (index: boolean) =>
     writeFile(
       COLLECTIONS,
-      `import { collection, int } from 'tideline';
-       export default { cars: collection('Car', { price: int({ index: ${index} }) }) };`,
+      `import { collection, defineCollections, int } from 'tideline';
+       const cars = collection('Car', { price: int({ index: ${index} }) });
+       export default defineCollections({ cars }, { api: { generic: true } });`,
     );
   await define(false);
   {

@@ -33,7 +33,7 @@ function socketTo({ url }: Site, connectionParams: Record<string, string>) {
 
 describe('an inspection', () => {
   it('is refused to a member, also when the admin views as one, and given to everybody on an open server', async () => {
-    const site = await openSite(sources);
+    const site = await openSite(defineCollections(sources, { api: { generic: true } }));
     const query = '{ replica { inspection { place } } }';
     const viewed = await fetch(`${site.url}/graphql`, {
       method: 'POST',

@@ -14,6 +14,7 @@ export default t.defineCollections(
     }),
   },
   {
+    api: { generic: true },
     extend: (builder) => builder.queryField('typeOf', (field) =>
       field.string({ args: { json: field.arg({ type: 'JSON' }) }, resolve: (_, { json }) => typeof json.n })),
   },

@@ -24,7 +24,7 @@ export default t.defineCollections({
       update: t.signedIn(true, { only: { set: ['comment', 'labels', 'site', 'approved'], increment: ['minutes'] } }),
     },
   }),
-});`;
+}, { api: { generic: true } });`;
 
 const stray = { owner: 'ann', remarks: 'secret', minutes: 5, labels: ['a'], site: { city: 'Bern', code: 7 } };
 const [ann, bob] = [await tokenOf({ sub: 'ann' }), await tokenOf({ sub: 'bob' })];

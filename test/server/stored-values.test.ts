@@ -7,7 +7,7 @@ import { temporaryFolder } from '../replica/replicas.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
 
 const file = (fields: string) =>
-  `import * as t from 'tideline'; export default t.defineCollections({ things: t.collection('Thing', { ${fields} }) });`;
+  `import * as t from 'tideline'; export default t.defineCollections({ things: t.collection('Thing', { ${fields} }) }, { api: { generic: true } });`;
 
 it('a server reports once, at its start, which stored fields do not fit their definitions, and how many', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-misfits-'));

@@ -14,6 +14,7 @@ export default defineCollections(
     notes: collection('Note', { text: string() }, everyAction),
   },
   {
+    api: { generic: true },
     spokes: {
       shop: { menu: { read: true }, orders: { where: { store: { eq: claim('store') } }, write: true } },
       region: { menu: { write: true }, orders: { write: true } },

@@ -176,7 +176,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/config/' },
   { path: 'server/sinks/' },
   { path: 'server/erasure/' },
-  { path: 'server/defaults/' },
+  { path: 'server/migrations/defaults/' },
   { path: 'server/inspection/' },
   { path: 'server/minimums/' },
   { path: 'server/backup/' },

@@ -33,7 +33,7 @@ import { IndexStore, type IndexStoreOptions } from './index-store.ts';
 import { splitAhead } from './long-texts.ts';
 import { type DocumentsInOrder, everything, nextDocuments } from './next-documents.ts';
 import { atStart, type StoredIndex } from './stored-index.ts';
-import { storedName, uncheckedMark } from './stored-name.ts';
+import { releasedMarkIn, storedName } from './stored-name.ts';
 import { TouchIndexes, touchShape } from './touch-indexes.ts';
 
 export interface IndexOptions extends IndexStoreOptions {
@@ -52,8 +52,8 @@ export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
   readonly histories: FieldHistories;
-  /** D52. Whether the table has had an index that release 0.3.0 built with implied values. */
-  hasUncheckedDefaults = false;
+  /** @see Replica.storedIndexMarks */
+  readonly storedMarks = new Set<string>();
   readonly #implied: ImpliedValues;
   readonly #shapes = new Map<string, readonly IndexShape[]>([
     [everything, [attachmentsShape]],
@@ -83,7 +83,8 @@ export class PrefixIndexes {
     this.touches = new TouchIndexes(this.store);
     this.histories = new FieldHistories(this.store);
     const shapeOf = ({ collection, path }: IndexedPath) => {
-      this.hasUncheckedDefaults ||= path.at(-2) === uncheckedMark;
+      const mark = releasedMarkIn(path);
+      if (mark !== undefined) this.storedMarks.add(mark);
       return collection !== everything && path.length === 0
         ? touchShape
         : (historyShape(path) ?? this.#shapeStoredAs(collection, path));
@@ -309,7 +310,7 @@ export class PrefixIndexes {
 
   #shapeStoredAs(collection: string, path: Path): IndexShape | undefined {
     const implied = this.#implied.fieldsOf(collection);
-    const mark = path.at(-2) === uncheckedMark ? uncheckedMark : undefined;
+    const mark = releasedMarkIn(path);
     return this.shapesOf(collection).find((shape) => textOfName(storedName(shape, implied, mark)) === textOfName(path));
   }
 

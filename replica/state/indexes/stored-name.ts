@@ -9,11 +9,17 @@ import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import { type Json, jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
 
-/** D52. Release 0.3.0 had a mark of its own, by which its tables and backups can be told. Its indexes stay valid. */
-export const uncheckedMark = '\u0000implied';
-const checkedMark = '\u0000defaults';
+/**
+ * The marks in the names that earlier releases stored. Their indexes stay valid, and tell the server's start that these
+ * releases read defaults here. So no new index may get one of them.
+ */
+export const releasedMarks = { '0.3.0': '\u0000implied', '0.4.0': '\u0000defaults' } as const;
+const ownMark = '\u0000read';
 
-export function storedName({ fields, path }: IndexShape, implied: readonly ImpliedField[], mark = checkedMark): Path {
+export const releasedMarkIn = (name: Path): string | undefined =>
+  Object.values(releasedMarks).find((mark) => mark === name.at(-2));
+
+export function storedName({ fields, path }: IndexShape, implied: readonly ImpliedField[], mark = ownMark): Path {
   const read = fields.flatMap((field) => impliedIn(field, implied));
   if (read.length === 0) return path;
   return [...path, mark, sha256Hex(JSON.stringify(read.map(jsonOf))).slice(0, 16)];

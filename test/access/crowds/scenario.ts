@@ -83,6 +83,7 @@ function clubsFile(random?: Random) {
       ),
     },
     {
+      api: { generic: true },
       extend(builder, { reader, asAdmin }) {
         builder.objectFields('Boat', (t) => ({
           isMine: t.boolean({

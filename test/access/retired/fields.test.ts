@@ -125,7 +125,10 @@ it.each([
 it('A40: the field stays hidden while its collection leaves and returns, until it is defined again', async () => {
   let site = await openSite(staffWith({ ...withPay, desk: t.int() }));
   await site.run(upsert('desk: 7, pay: "secret"'));
-  const others = t.defineCollections({ notes: t.collection('Note', { title }) }, { otherCollections: { access } });
+  const others = t.defineCollections(
+    { notes: t.collection('Note', { title }) },
+    { api: { generic: true }, otherCollections: { access } },
+  );
 
   site = await redeploy(site, others);
   expect(await seenByUser(site)).toEqual(employee({ desk: 7 }));

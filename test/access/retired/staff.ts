@@ -10,7 +10,7 @@ export const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn
 export const staffWith = (fields: Fields, options: object = {}): object =>
   t.defineCollections(
     { staff: t.collection('Employee', { name: t.string(), ...fields }, { access }) },
-    { history: { days: 30 }, ...options },
+    { api: { generic: true }, history: { days: 30 }, ...options },
   );
 
 export const withPay = { pay: t.string(forBilling) };

@@ -88,7 +88,7 @@ it('doctor reads the resolver maps of typeDefs', async () => {
   const definitions = defineCollections(
     { notes },
     {
-      typeDefs: 'type Mutation { jot: ID, mail: ID }',
+      typeDefs: 'extend type Mutation { jot: ID, mail: ID }',
       resolvers: { Mutation: { jot: (_, __, { upsert }) => upsert('notes', { text: 'a' })._id } },
       serverResolvers: {
         Mutation: { mail: async (_, __, { transaction }) => transaction(({ upsert }) => upsert('notes', {})._id) },

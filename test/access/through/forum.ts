@@ -53,6 +53,7 @@ export const resolvers = {
 export function forum(pause = async () => {}) {
   let leftOver = () => {};
   return defineCollections(collections, {
+    api: { generic: true },
     history: { days: 1 },
     extend(builder, { shared, transaction }) {
       const add = (context: Parameters<typeof transaction>[0], id: string) =>

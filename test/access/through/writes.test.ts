@@ -252,7 +252,7 @@ it('A54: through names the mutations of typeDefs, with shared and with server re
   const definitions = defineCollections(
     { notes: collection('Note', { text: string() }, { access }) },
     {
-      typeDefs: 'type Mutation { jot: ID, mail: ID, spam: ID }',
+      typeDefs: 'extend type Mutation { jot: ID, mail: ID, spam: ID }',
       resolvers: { Mutation: { jot: (_, __, { upsert }) => upsert('notes', { _id: 'a' })._id } },
       serverResolvers: {
         Mutation: {

@@ -124,7 +124,10 @@ describe('the page API', () => {
     await using folder = await temporaryFolder();
     const COLLECTIONS = join(folder.path, 'collections.ts');
     const secrets = "secrets: t.collection('Secret', { text: t.string() }, { api: false })";
-    await writeFile(COLLECTIONS, `import * as t from 'tideline'; export default { ${secrets} };`);
+    await writeFile(
+      COLLECTIONS,
+      `import * as t from 'tideline'; export default t.defineCollections({ ${secrets} }, { api: { generic: true } });`,
+    );
     await using server = await openServer({ COLLECTIONS });
     await server.run(upsert, { c: 'bird "$&" strikes', d: [{ _id: 'gull' }] });
     async function resultAt(url: string, words: RegExp) {

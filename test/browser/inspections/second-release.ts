@@ -44,4 +44,8 @@ const checks = collection(
 const next = { ...collections, jobs, checks };
 
 // The resolvers stay as they are: they use none of the fields that change.
-export default defineCollections(next, { history: { days: 30 }, extend: extend as SiteOptions<typeof next>['extend'] });
+export default defineCollections(next, {
+  api: { nonNull: false },
+  history: { days: 30 },
+  extend: extend as SiteOptions<typeof next>['extend'],
+});

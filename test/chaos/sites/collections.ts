@@ -20,6 +20,7 @@ export default defineCollections(
     probes: collection('Probe', { round: int() }),
   },
   {
+    api: { generic: true },
     spokes: {
       shop: {
         shops: { read: true },

@@ -142,7 +142,7 @@ it('knows when live queries show a write, also for a user who may read nothing e
     COLLECTIONS,
     `import { anyone, collection, defineCollections, int } from 'tideline';
     const access = { read: anyone, create: anyone, update: anyone, remove: anyone };
-    export default defineCollections({ notes: collection('Note', { n: int() }, { access }) }, { otherCollections: { access: {} } });`,
+    export default defineCollections({ notes: collection('Note', { n: int() }, { access }) }, { api: { generic: true }, otherCollections: { access: {} } });`,
   );
   await using server = await world.openServer({ COLLECTIONS, JWT_SECRET: jwtSecret });
   const connection = new Connection({ url: `${server.url}/graphql`, webSocketImpl: WebSocket });

@@ -139,7 +139,10 @@ it('Q92: compares texts as TanStack DB does, also if they have a collation', asy
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.ts');
   const rows = "t.collection('Row', { text: t.string({ collation: 'sv', index: true }) })";
-  await writeFile(COLLECTIONS, `import * as t from 'tideline'; export default { rows: ${rows} };`);
+  await writeFile(
+    COLLECTIONS,
+    `import * as t from 'tideline'; export default t.defineCollections({ rows: ${rows} }, { api: { generic: true } });`,
+  );
   await using collating = await world.openServer({ COLLECTIONS });
   const own = new Connection({ url: `${collating.url}/graphql`, webSocketImpl: WebSocket });
   onTestFinished(() => own.dispose());

@@ -19,7 +19,7 @@ export default t.defineCollections({
     visits: t.counter({ was: 'hits' }),
     tags: t.map({ color: t.string({ was: 'hue' }) }, { was: 'marks' }),
   }),
-});`;
+}, { api: { generic: true } });`;
 const renamed = { body: 'text', folder: 'project', hits: 'visits', marks: 'tags', 'marks.hue': 'color' };
 const first = { _id: 'n', body: 'first', folder: 'a', hits: 1, marks: { hue: 'red' } };
 const merged = { _id: 'n', text: 'edited', project: 'b', visits: 13, tags: { color: 'blue' } };

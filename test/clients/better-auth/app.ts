@@ -81,7 +81,7 @@ const typed = defineCollections(
       { access: { read: byMember, create: byMember } },
     ),
   },
-  { history: { days: 30 }, api: { nonNull: true }, otherCollections: { access: { read: signedIn } } },
+  { history: { days: 30 }, api: { generic: true, nonNull: true }, otherCollections: { access: { read: signedIn } } },
 );
 
 export const collections: NonNullable<TidelineOptions['collections']> = typed;

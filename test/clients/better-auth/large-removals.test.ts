@@ -112,7 +112,7 @@ it('long chains and cycles of dependents go, and a sink with a role learns of ea
     },
   });
   const { app, owner, organizationId, finished } = await openTeam(
-    defineCollections(busyCollections(), { sinks: { audit } }),
+    defineCollections(busyCollections(), { api: { generic: true }, sinks: { audit } }),
   );
   const length = removalLimits.depth * 3;
   await app.fill('notes', tooMany, (place) => ({ _id: `n${place}`, organization: organizationId }));

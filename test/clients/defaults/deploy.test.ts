@@ -9,9 +9,9 @@ const required = true;
 /** Stores notes without a definition, and then deploys theirs. */
 async function openNotes(documents: readonly object[], notes: t.CollectionSource) {
   const others = t.collection('Other', { name: t.string() });
-  const site = await createTestSite({ collections: t.defineCollections({ others }) });
+  const site = await createTestSite({ collections: t.defineCollections({ others }, { api: { generic: true } }) });
   await store(site.admin, 'notes', documents);
-  await site.deploy(t.defineCollections({ notes }, { api: { nonNull: true } }));
+  await site.deploy(t.defineCollections({ notes }, { api: { generic: true, nonNull: true } }));
   return site;
 }
 

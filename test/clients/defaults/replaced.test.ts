@@ -16,7 +16,7 @@ const withDefaults = collection('Task', { title: string(), ...defaulted });
 const release = (hasDefaults: boolean, history?: { days: number }) =>
   defineCollections(
     { tasks: hasDefaults ? withDefaults : plain },
-    { history, api: { nonNull: true }, spokes: { shop: { tasks: { write: true } } } },
+    { history, api: { generic: true, nonNull: true }, spokes: { shop: { tasks: { write: true } } } },
   );
 
 const setting = (id: string, path: string, value: string) =>

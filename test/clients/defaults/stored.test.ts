@@ -88,7 +88,7 @@ it('D53: export --stored leaves out the defaults that stand in', async () => {
 });
 
 it('D51: readDefaults needs nonNull', () => {
-  const definitions = t.defineCollections({}, { api: { readDefaults: true } });
+  const definitions = t.defineCollections({}, { api: { nonNull: false, readDefaults: true } });
 
   expect(() => checkDefinitions(definitions)).toThrow('api.readDefaults needs api.nonNull');
 });

@@ -12,7 +12,7 @@ const extra = t.json({ required: true, default: { p: 1, q: 1 } });
 const release = (fields: Record<string, t.FieldDefinition>) =>
   t.defineCollections(
     { notes: t.collection('Note', { title: t.string(), ...fields }) },
-    { api: { nonNull: true }, history: { days: 1 } },
+    { api: { generic: true, nonNull: true }, history: { days: 1 } },
   );
 
 /** A mutation, or the number of the earlier step to undo. */

@@ -88,14 +88,19 @@ it('D46: a lone edit adds to a moved set, and the command reports a counter with
     },
   });
   await using world = await World.open();
-  const site = await world.openSite({ collections: t.defineCollections({ jobs }), settings });
+  const site = await world.openSite({
+    collections: t.defineCollections({ jobs }, { api: { generic: true } }),
+    settings,
+  });
   const run = (text: string) => asAdmin(site.at(0), `mutation { ${text} { __typename } }`);
   await run('upsertJobs(documents: [{ _id: "set", labels: ["a"] }, { _id: "counter" }])');
   await run('updateJob(id: "counter", increment: { hours: 5 })');
-  await site.deploy({ collections: t.defineCollections({ jobs: t.collection('Job', counted) }) });
+  await site.deploy({
+    collections: t.defineCollections({ jobs: t.collection('Job', counted) }, { api: { generic: true } }),
+  });
   await run('updateJob(id: "set", add: { labels: ["b"] })');
   await run('updateJob(id: "counter", increment: { hours: 1 })');
-  await site.deploy({ collections: t.defineCollections({ jobs }) });
+  await site.deploy({ collections: t.defineCollections({ jobs }, { api: { generic: true } }) });
 
   const answer = await asAdmin(site.at(0), command, { ids: ['set', 'counter'] });
 
@@ -110,7 +115,7 @@ it('D46: a lone edit adds to a moved set, and the command reports a counter with
 
 describe.each([true, false])('D45, D46: after a lone edit (history: %s)', (hasHistory) => {
   const options = { spokes: { shop: { jobs: { write: true } } }, ...(hasHistory && { history: { days: 1 } }) };
-  const release = (jobs: typeof migrating) => t.defineCollections({ jobs }, options);
+  const release = (jobs: typeof migrating) => t.defineCollections({ jobs }, { api: { generic: true }, ...options });
   const stories = storiesWith(hasHistory);
   const results = new Map<string, unknown>();
   let secondRun: unknown;

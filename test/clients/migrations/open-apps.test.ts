@@ -151,12 +151,12 @@ describe.each(ways)('D42: %s is online, and writes to a value that %s has moved'
 
   beforeAll(async () => {
     await using world = await World.open();
-    const collections = t.defineCollections({ teams, jobs: plain });
+    const collections = t.defineCollections({ teams, jobs: plain }, { api: { generic: true } });
     const site = await world.openSite({ collections, settings, replicas: 2 });
     await asAdmin(site.at(0), mutation('upsertTeam(team: { _id: $id, members: ["ann"] })'), { id: 't' });
     for (const [_id, { stored }] of stories)
       await asAdmin(site.at(0), creation, { job: { _id, team: 't', ...stored } });
-    await site.deploy({ collections: t.defineCollections({ teams, jobs: moving }) });
+    await site.deploy({ collections: t.defineCollections({ teams, jobs: moving }, { api: { generic: true } }) });
     const ids = stories.map(([id]) => id);
     if (way === 'the command') await asAdmin(site.at(0), migrating, { ids });
     const token = await tokenOf({ sub: 'ann' });

@@ -47,7 +47,11 @@ export const after = collection('Job', fields, {
 export const release = (hasMigrate: boolean) =>
   defineCollections(
     { jobs: hasMigrate ? after : before, twins: collection('Twin', fields, { access }) },
-    { history: { days: 1 }, spokes: { shop: { jobs: { write: true }, twins: { write: true } } } },
+    {
+      api: { generic: true },
+      history: { days: 1 },
+      spokes: { shop: { jobs: { write: true }, twins: { write: true } } },
+    },
   );
 
 export const migrating = 'mutation ($ids: [ID!]!) { migrateDocuments(collection: "jobs", ids: $ids) { _id problem } }';

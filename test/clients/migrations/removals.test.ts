@@ -142,7 +142,10 @@ describe.each(ways)('D42, D54: after a move by $way (history: $hasHistory, depre
   const { way, hasHistory, isDeprecated } = given;
   const fields = fieldsWith(isDeprecated ? { deprecated: 'It has moved.' } : {});
   const release = (jobs: typeof moving) =>
-    t.defineCollections({ jobs: jobs(fields) }, hasHistory ? { history: { days: 1 } } : {});
+    t.defineCollections(
+      { jobs: jobs(fields) },
+      { api: { generic: true }, ...(hasHistory ? { history: { days: 1 } } : {}) },
+    );
   const isInDoubt = way === 'the command' && !hasHistory;
   const results = new Map<string, unknown>();
   let refused: readonly unknown[];
@@ -206,10 +209,13 @@ describe.each(ways)('D42, D54: after a move by $way (history: $hasHistory, depre
 it('D47: the command names the cleared fields that are not deprecated too', async () => {
   await using world = await World.open();
   const fields = fieldsWith({});
-  const site = await world.openSite({ collections: t.defineCollections({ jobs: plain(fields) }), settings });
+  const site = await world.openSite({
+    collections: t.defineCollections({ jobs: plain(fields) }, { api: { generic: true } }),
+    settings,
+  });
   const job = { _id: 'a', level: 'high', address: { room: 'r' }, plot: { dirt: 'clay' } };
   await asAdmin(site.at(0), creation, { job });
-  await site.deploy({ collections: t.defineCollections({ jobs: moving(fields) }) });
+  await site.deploy({ collections: t.defineCollections({ jobs: moving(fields) }, { api: { generic: true } }) });
 
   const migration = 'mutation { migrateDocuments(collection: "jobs", ids: ["a"], warnings: true) { clearedFields } }';
 

@@ -303,7 +303,8 @@ describe.each([
   { way: 'the command', hasHistory: false },
   { way: 'the queued write', hasHistory: false },
 ])('D42: a write to a value that $way has moved (history: $hasHistory)', ({ way, hasHistory }) => {
-  const release = (jobs: typeof moving) => t.defineCollections({ jobs }, hasHistory ? { history: { days: 1 } } : {});
+  const release = (jobs: typeof moving) =>
+    t.defineCollections({ jobs }, { api: { generic: true }, ...(hasHistory ? { history: { days: 1 } } : {}) });
   // A later edit, or the first of several writes, would migrate the document.
   const told = stories.filter(([, { later, queued = [] }]) => way === 'the command' || (!later && queued.length < 2));
   const results = new Map<string, unknown>();

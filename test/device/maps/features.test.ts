@@ -120,7 +120,8 @@ it('REST counts and discards by key', async () => {
 
 it('a filter takes a missing key for 0, also with an index, and the generic API sorts by a key', async () => {
   await using world = await World.open();
-  const collections = { shops: t.collection('Shop', { stock: t.mapOf(t.counter(), { index: true }) }) };
+  const shops = t.collection('Shop', { stock: t.mapOf(t.counter(), { index: true }) });
+  const collections = t.defineCollections({ shops }, { api: { generic: true } });
   const server = (await world.openSite({ collections })).at(0);
   await server.run(`mutation {
     upsertShops(documents: [{ _id: "a", stock: { tea: 3 } }, { _id: "b" }, { _id: "c", stock: { tea: -1 } }]) { __typename } }`);

@@ -31,13 +31,7 @@ describe('P15: a data folder has one holder', () => {
       await folder.close();
     }
 
-    expect(await readdir(path)).toEqual([
-      'gate.mdb',
-      'gate.mdb-lock',
-      'gate.mdb-note',
-      'replica.mdb',
-      'replica.mdb-lock',
-    ]);
+    expect(await readdir(path)).toEqual(['gate.mdb', 'gate.mdb-lock', 'replica.mdb', 'replica.mdb-lock']);
   });
 
   it('is free at once after its holder is killed, for one of several processes', async () => {

@@ -17,7 +17,7 @@ const definitions = `
     contacts: collection('Contact', { team: reference('teams'), email: email({ unique: { ignoreCase: true } }) }, { access }),
     labels: collection('Label', { team: reference('teams'), name: string({ collation: 'und' }) },
       { unique: [{ fields: ['team', 'name'], ignoreCase: true }], access }),
-  });`;
+  }, { api: { generic: true } });`;
 
 let site: ClosedSite;
 let a: EmbeddedServer;

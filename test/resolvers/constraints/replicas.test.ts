@@ -13,7 +13,7 @@ const definitions = `
     seats: collection('Seat', { team: reference('teams'), row: string(), place: string(), note: string() },
       { unique: [['row', 'place']], access }),
     tickets: collection('Ticket', { team: reference('teams'), number: sequence({ per: 'team' }) }, { access }),
-  });`;
+  }, { api: { generic: true } });`;
 
 let site: ClosedSite;
 let a: EmbeddedServer;

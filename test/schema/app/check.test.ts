@@ -29,10 +29,10 @@ const extend: t.SiteOptions['extend'] = (builder) => {
 };
 
 it.each([
-  ['additive title becomes non-null', jobs(), jobs({ api: { nonNull: true } })],
-  ['twoSteps title was non-null, and may be null', jobs({ api: { nonNull: true } }), jobs()],
-  ['twoSteps generic is off, and users lose the generic fields', jobs(), jobs({ api: { generic: false } })],
-  ['wider generic is on, and users get the generic fields', jobs({ api: { generic: false } }), jobs()],
+  ['additive title becomes non-null', jobs({ api: { nonNull: false } }), jobs()],
+  ['twoSteps title was non-null, and may be null', jobs(), jobs({ api: { nonNull: false } })],
+  ['twoSteps generic is off, and users lose the generic fields', jobs({ api: { generic: true } }), jobs()],
+  ['wider generic is on, and users get the generic fields', jobs(), jobs({ api: { generic: true } })],
   ['twoSteps title becomes non-null in the input of a creation', jobs({}, { migrate: () => undefined }), jobs()],
   ['twoSteps createJob is removed', jobs({ extend }), jobs()],
 ])('reports: %s', (said, before, after) => {

@@ -1,4 +1,4 @@
-/** The schema that users see with `api: { generic: false }`, and who still reaches the whole one. */
+/** The schema that users see once collections are defined, and who still reaches the whole one. */
 import { fileURLToPath } from 'node:url';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, printSchema } from 'graphql';
 import { createClient } from 'graphql-ws';
@@ -36,16 +36,33 @@ describe('the schema', () => {
     }),
   };
 
-  it('begins with the fields of the app, and is the whole one without the option', () => {
-    const schema = schemaOf(blog);
+  it('begins with the fields of the app, and is the whole one with api.generic', () => {
+    const schema = schemaOf(t.defineCollections(blog, { api: { generic: true } }));
 
     expect(fieldsOf(schema.getQueryType()).slice(0, 2)).toEqual(['user', 'users']);
     expect(fieldsOf(schema.getMutationType()).slice(0, 2)).toEqual(['createUser', 'upsertUser']);
     expect(appSchema(schema)).toBe(schema);
   });
 
+  it('is the whole one if no collection is defined, unless api.generic is false', () => {
+    const rootFields = (options?: t.SiteOptions) =>
+      fieldsOf(appSchema(schemaOf(t.defineCollections({}, options))).getQueryType());
+
+    expect(rootFields()).toContain('documents');
+    expect(rootFields({ api: { generic: false } })).not.toContain('documents');
+  });
+
+  it('has non-null required fields, unless api.nonNull is false', () => {
+    const printed = (options?: t.SiteOptions) => printSchema(appSchema(schemaOf(t.defineCollections(blog, options))));
+    const titleIn = (sdl: string) => /^type Post .*?^ {2}title: (\S+)/ms.exec(sdl)?.[1];
+
+    expect(titleIn(printed())).toBe('String!');
+    expect(titleIn(printed({ api: { nonNull: false } }))).toBe('String');
+    expect(printed({ api: { generic: false, nonNull: true } })).toBe(printed());
+  });
+
   it('D11: of three collections has under 1,200 lines, and no type that its fields do not lead to', () => {
-    const printed = printSchema(appSchema(schemaOf(t.defineCollections(blog, { api: { generic: false } }))));
+    const printed = printSchema(appSchema(schemaOf(blog)));
     const code = printed.replace(/""".*?"""/gs, '');
     const types = Array.from(code.matchAll(/^(?:type|input|enum|scalar) (\w+)/gm), ([, name]) => name);
 
@@ -69,7 +86,7 @@ describe('the schema', () => {
 
   it("D11: keeps an app's field that has the name of a generic one", () => {
     const documents = t.collection('Document', { title: t.string() });
-    const schema = appSchema(schemaOf(t.defineCollections({ documents }, { api: { generic: false } })));
+    const schema = appSchema(schemaOf({ documents }));
 
     expect(fieldsOf(schema.getQueryType()).filter((name) => /document/i.test(name))).toEqual([
       'document',

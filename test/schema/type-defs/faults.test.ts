@@ -12,7 +12,9 @@ const Query = { hi: () => 'hi' };
 
 async function load(options, sources = collections) {
   const warnings = [];
-  const definitions = checkDefinitions(t.defineCollections(sources, { resolvers: { Query }, ...options }));
+  const definitions = checkDefinitions(
+    t.defineCollections(sources, { resolvers: { Query }, api: { generated: true }, ...options }),
+  );
   await loadSchema(definitions, (warning) => warnings.push(warning));
   return [...warnings, ...ruleWarnings(definitions)];
 }
@@ -86,6 +88,24 @@ it.each([
   ],
 ])('refuses the options %j', async (options, problem) => {
   expect(await faultOf({ typeDefs: query, ...options })).toContain(problem);
+});
+
+it.each([
+  ['type Query { hi: String }', 'typeDefs, line 1: Query'],
+  ['extend type Query { hi: String }\ntype Mutation { ho: String }', 'typeDefs, line 2: Mutation'],
+  ['extend type Query { hi: String }\ntype Subscription { ho: String }', 'typeDefs, line 2: Subscription'],
+  ['schema { query: Root }\ntype Root { hi: String }', 'typeDefs, line 2: Root'],
+])('asks whether users get the generated API beside %j', async (typeDefs, place) => {
+  for (const api of [undefined, { generic: false, nonNull: true }])
+    expect((await faultOf({ typeDefs, api })).split('\n').slice(-3)).toEqual([
+      expect.stringContaining(`${place} is a root type`),
+      expect.stringContaining('api: { generated: false }'),
+      expect.stringContaining('api: { generated: true }'),
+    ]);
+});
+
+it('refuses to extend a type that neither typeDefs nor a collection has', async () => {
+  expect(await faultOf({ typeDefs: `${query} extend type Topik { a: ID }` })).toContain('Cannot extend type "Topik"');
 });
 
 it('takes a type that several documents declare or extend', async () => {

@@ -35,7 +35,9 @@ async function openSite(more) {
     lists: t.collection('List', { name: t.string() }, { access }),
     tasks: t.collection('Task', fields, { access }),
   };
-  const site = await createTestSite({ collections: t.defineCollections(collections, { typeDefs, resolvers }) });
+  const site = await createTestSite({
+    collections: t.defineCollections(collections, { typeDefs, resolvers, api: { generated: true } }),
+  });
   await site.admin.execute('mutation { upsertList(list: { _id: "todo" }) { __typename } }');
   return site;
 }

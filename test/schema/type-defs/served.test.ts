@@ -69,13 +69,37 @@ describe('the served schema', () => {
     expect(served.getType('Mood').getValue('SAD').deprecationReason).toBe('Cheer up');
   });
 
-  it.each([{}, { generic: false }, { nonNull: true }])('has the SDL beside the generated API of %j', async (api) => {
-    await using site = await openForum({ api });
+  it.each([{}, { generic: true }, { nonNull: false }])('has the SDL beside the generated API of %j', async (api) => {
+    await using site = await openForum({ api: { generated: true, ...api } });
     const ann = site.user('ann');
 
     expect(findBreakingChanges(original, await schemaFor(ann))).toEqual([]);
     expect((await ann.execute(everything)).data).toEqual(shown);
     expect((await ann.execute('{ topics { totalCount } }')).data).toEqual({ topics: { totalCount: 1 } });
+  });
+
+  it('keeps the generated API without an option if typeDefs only extends types', async () => {
+    const notes = t.collection('Note', { text: t.string() }, { access: { read: t.signedIn, create: t.signedIn } });
+    const sdl = `extend type Query { hi: String }
+      extend type Mutation { jot(text: String!): Note }
+      extend type Note { loud: String }`;
+    const own = {
+      Query: { hi: () => 'hi' },
+      Mutation: { jot: (_, { text }, { upsert }) => upsert('notes', { text }) },
+      Note: { loud: ({ text }) => text.toUpperCase() },
+    };
+    await using site = await createTestSite({
+      collections: t.defineCollections({ notes }, { typeDefs: sdl, resolvers: own }),
+    });
+    const ann = site.user('ann');
+
+    expect((await ann.execute('mutation { jot(text: "ebb") { text loud } }')).data).toEqual({
+      jot: { text: 'ebb', loud: 'EBB' },
+    });
+    expect((await ann.execute('{ hi notes { nodes { loud } } }')).data).toEqual({
+      hi: 'hi',
+      notes: { nodes: [{ loud: 'EBB' }] },
+    });
   });
 
   it.each([true, false])('keeps root types of other names, with generated: %s', async (generated) => {

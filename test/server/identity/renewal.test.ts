@@ -20,7 +20,7 @@ const now = () => Date.now() + skippedSeconds * 1_000;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tideline-renewal-'));
   const COLLECTIONS = join(folder, 'collections.ts');
-  const rules = '{ otherCollections: { access: { read: signedIn } } }';
+  const rules = '{ api: { generic: true }, otherCollections: { access: { read: signedIn } } }';
   await writeFile(
     COLLECTIONS,
     `import { collection, defineCollections, role, signedIn, string } from 'tideline';

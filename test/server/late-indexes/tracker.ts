@@ -42,7 +42,7 @@ export default defineCollections({
     { access: everyAction(onMyIssue) },
   ),
 }, {
-  api: { nonNull: ${added === 'required'} },
+  api: { generic: true, nonNull: ${added === 'required'} },
   extend(builder, { reader, transaction }) {
     builder.queryField('withCode', (t) => t.int({
       args: { code: t.arg.string({ required: true }) },

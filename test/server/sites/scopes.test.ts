@@ -29,7 +29,8 @@ const sources = {
   stores: collection('Store', { manager: string() }),
   orders: collection('Order', { store: reference('stores') }, { access: { read: inMyStore, create: inMyStore } }),
 };
-const withScope = (shop: ScopeSource<typeof sources>) => defineCollections(sources, { spokes: { shop } });
+const withScope = (shop: ScopeSource<typeof sources>) =>
+  defineCollections(sources, { api: { generic: true }, spokes: { shop } });
 
 /** An application that has Tideline below /api, and can start it again with other options. */
 async function openApplication(options: TidelineOptions) {

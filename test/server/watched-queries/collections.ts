@@ -42,6 +42,7 @@ export default defineCollections(
     ),
   },
   {
+    api: { generic: true },
     extend(builder, { reader }) {
       builder.queryField('load', (t) =>
         t.int({

@@ -99,6 +99,7 @@ const collections = {
 
 const definitionsWith = (events: SinkEvent[] | undefined) =>
   defineCollections(collections, {
+    api: { generic: true },
     ...(events && { sinks: { log: sink({ collections: ['tasks'], handle: (event) => void events.push(event) }) } }),
     extend(builder, { transaction }) {
       builder.mutationField('rename', (t) =>

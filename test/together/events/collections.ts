@@ -41,6 +41,7 @@ interface Change {
 }
 
 export default defineCollections(model, {
+  api: { generic: true },
   spokes: { shop: { notifications: whole, teams: whole, posts: whole } },
   extend(builder, { events, asAdmin }) {
     const removal = builder.objectRef<{ readonly _id: string; readonly id: string }>('Removal').implement({

@@ -104,7 +104,7 @@ function watch(site: Site, query: string, connectionParams: typeof ann) {
 
 /** Ann is a nurse of ward `a`, which has the chart `c`. Bob is a nurse of ward `b`. */
 async function openClinic(options: object = { history }) {
-  const site = await openSite(defineCollections(sources, options));
+  const site = await openSite(defineCollections(sources, { api: { generic: true }, ...options }));
   await write(
     site,
     put('wards/a'),
@@ -252,7 +252,7 @@ describe('O36: a feed that began to store the charts later', () => {
 
 describe('H11: without a rule for the history', () => {
   it('a visitor learns no author, also beside a user who watches the same versions', async () => {
-    const site = await openSite(defineCollections({ answers: sources.answers }, { history }));
+    const site = await openSite(defineCollections({ answers: sources.answers }, { api: { generic: true }, history }));
     await site.run(`mutation { ${put('answers/a')} }`, ann);
     const query = historyOf('answers/a', 'subject');
 

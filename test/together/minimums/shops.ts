@@ -51,9 +51,10 @@ export const collectionsWith = (min: number | undefined, { isLinked = true } = {
       sales: collection('Sale', { store: string(), item: string(), buyers: string() }, { access }),
     },
     {
+      api: { generic: true },
       history: { days: 1 },
       ...(isLinked && { spokes }),
-      typeDefs: 'type Mutation { buy(id: ID!, name: String!, amount: Float!): Boolean }',
+      typeDefs: 'extend type Mutation { buy(id: ID!, name: String!, amount: Float!): Boolean }',
       resolvers: {
         Mutation: {
           // The note lists the buyers, and each sale has a copy of that list.

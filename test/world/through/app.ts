@@ -74,6 +74,7 @@ export const resolvers = {
 
 export const app = (breach?: Breach) =>
   defineCollections(collectionsWith(breach), {
+    api: { generic: true },
     history: { days: 30 },
     spokes: { branch: { topics: { write: true }, entries: { write: true } } },
     extend(builder, { shared, transaction }) {

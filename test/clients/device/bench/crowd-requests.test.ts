@@ -16,17 +16,20 @@ afterEach(() => void vi.restoreAllMocks());
 
 const team: Team = { name: 'team', members: 20, issues: 300 };
 
-const collections = defineCollections({
-  users: collection('User', { name: string() }),
-  workspaces: collection('Workspace', { name: string() }),
-  issues: collection('Issue', {
-    workspace: reference('workspaces'),
-    title: string(),
-    status: string(),
-    rank: string(),
-    assignee: reference('users'),
-  }),
-});
+const collections = defineCollections(
+  {
+    users: collection('User', { name: string() }),
+    workspaces: collection('Workspace', { name: string() }),
+    issues: collection('Issue', {
+      workspace: reference('workspaces'),
+      title: string(),
+      status: string(),
+      rank: string(),
+      assignee: reference('users'),
+    }),
+  },
+  { api: { generic: true } },
+);
 
 const upsert = `mutation ($name: String!, $rows: [JSON!]!) {
   upsertMany(collection: $name, documents: $rows) { __typename } }`;

@@ -45,6 +45,7 @@ export default defineCollections(
     ),
   },
   {
+    api: { generic: true },
     spokes: {
       branch: {
         wards: { write: true },

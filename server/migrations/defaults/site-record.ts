@@ -1,0 +1,39 @@
+/** How a site knows that its rules judge documents with their defaults, so that these open nothing that is closed. */
+import { valueAt } from '../../../replica/crdt/document.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { releasedMarks } from '../../../replica/state/indexes/stored-name.ts';
+import { writeEach } from '../../deciders/records.ts';
+
+const collection = '__defaults';
+const id = 'site';
+
+/**
+ * Release 0.4.0 wrote `areRead`, but left it true when an app turned `api.nonNull` off. Later releases keep it up to
+ * date, and say so with `isCurrent`.
+ */
+function recordAt({ watches }: Replica) {
+  const state = watches.reader.get(collection, id)?.state;
+  const holds = (key: string) => state !== undefined && valueAt(state, [key]) === true;
+  return { areRead: holds('areRead'), isCurrent: holds('isCurrent') };
+}
+
+/**
+ * Whether the site's last server is known to have read defaults. For releases without a current record, the proof is a
+ * stored index over defaults: a server that reads none drops it.
+ * @param statesNonNull the app passes `nonNull: true`, with which 0.4.0 trusted its own record too
+ */
+export function hasReadDefaults(replica: Replica, statesNonNull = false): boolean {
+  const { areRead, isCurrent } = recordAt(replica);
+  if (isCurrent) return areRead;
+  const marks = replica.storedIndexMarks;
+  // A start that 0.4.0 stopped has built its indexes too, so they count only beside its record.
+  return marks.has(releasedMarks['0.3.0']) || (areRead && (statesNonNull || marks.has(releasedMarks['0.4.0'])));
+}
+
+export async function record(replica: Replica, areRead: boolean): Promise<void> {
+  const recorded = recordAt(replica);
+  if (recorded.areRead === areRead && (recorded.isCurrent || !areRead)) return;
+  await writeEach(replica, [{ areRead, isCurrent: true }], (writer, fields) =>
+    writer.upsert(collection, id, fields, 'MERGE', () => false),
+  );
+}
