@@ -45,7 +45,7 @@ export function saveDefinitions(folder: string, { more }: App, fields: readonly 
   const members = fields.map((field) => `${field}: t.string()`).join(', ');
   const notes = `t.collection('Note', { ${members} }, { access: { read: t.anyone, create: t.anyone } })`;
   const source = `import * as t from 'tideline'; ${imports}
-export default t.defineCollections({ ...${collections}, notes: ${notes} }, { api: { generic: false, nonNull: true } });`;
+export default t.defineCollections({ ...${collections}, notes: ${notes} });`;
   return writeFile(join(folder, 'collections.ts'), source);
 }
 

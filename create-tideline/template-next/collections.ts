@@ -51,8 +51,6 @@ export const collections = {
 };
 
 export default defineCollections(collections, {
-  // The schema has only the fields of your app, and a required field is never null in it.
-  api: { generic: false, nonNull: true },
   history: { days: 30 },
   extend(builder, { shared }) {
     builder.objectField('Task', 'photoUrl', (t) =>

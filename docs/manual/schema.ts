@@ -41,7 +41,7 @@ export const genericSchemaPage = (): string =>
   schemaPage(
     `# The generic schema
 
-A server without definitions has this schema. The option \`api: { generic: false }\` hides most of it from an app's users.
+A server without definitions has this schema. In an app with collections, only the admin sees most of it.
 `,
     'docs/manual/no-collections.ts',
   );

@@ -39,7 +39,6 @@ export const extend: SiteOptions<Collections>['extend'] = (builder, tools) => {
 };
 
 export default defineCollections(collections, {
-  api: { generic: false, nonNull: true },
   history: { days: 30 },
   extend,
 });

@@ -40,7 +40,7 @@ export default defineCollections(
     ),
   },
   {
-    typeDefs: 'type Mutation { sell(stock: ID!): ID! }',
+    typeDefs: 'extend type Mutation { sell(stock: ID!): ID! }',
     resolvers,
     spokes: {
       shop: {

@@ -6,7 +6,6 @@ import { collections } from './server/data.ts';
 import { descriptions, mail } from './server/sinks.ts';
 
 export default defineCollections(collections, {
-  api: { generic: false, nonNull: true },
   history: { days: 30 },
   extend(builder, tools) {
     const { shared } = tools;

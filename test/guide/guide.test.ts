@@ -43,11 +43,11 @@ describe.each(guidePages)('%s', (page) => {
 
 const pagesForApps = guidePages.filter((page) => partsForApps.has(partOfPage.get(page) ?? 'Start'));
 
-it.each(pagesForApps)('%s runs under the options of a generated app', (page) => {
+it.each(pagesForApps)('%s runs under the default options', (page) => {
   const blocks = blocksOf(page);
   const definitions = blocks.filter(({ tag }) => tag === 'collections');
-  const others = definitions.filter(({ text }) => !/generic: false, nonNull: true|generated: false/.test(text));
-  expect(others.map(({ line }) => `line ${line} lacks api: { generic: false, nonNull: true }`)).toEqual([]);
+  const others = definitions.filter(({ text }) => /\b(generic|nonNull|readDefaults): /.test(text));
+  expect(others.map(({ line }) => `line ${line} sets an option that apps leave out`)).toEqual([]);
 
   const first = blocks.filter(isRunHere).find(({ language, tag }) => language === 'graphql' || tag === 'collections');
   expect(first?.language, 'the page defines its collections before its first operation').not.toBe('graphql');

@@ -34,7 +34,6 @@ export function amplifyPlan(schema: Schema, report: Report): Plan {
   for (const type of schema.types.values()) reportUntranslated(type, context);
   return {
     collections: [...collections.values()],
-    options: '{ api: { generic: false, nonNull: true } }',
     nextSteps: [
       'Let the server accept the tokens of your user pool, with JWT_ROLES_CLAIM=cognito:groups.',
       'Export each table as DynamoDB JSON into a folder with the name of its model, and import it:',

@@ -30,7 +30,7 @@ export function plainPlan(schema: Schema, report: Report): Plan {
   for (const [type, collection] of collections) new FieldPlanner(type, collection, links, context).plan();
   reportUnstored(context);
   for (const type of schema.types.values()) reportDirectivesAndUploads(type, report);
-  return { collections: [...collections.values()], options: undefined, nextSteps: nextSteps(report) };
+  return { collections: [...collections.values()], nextSteps: nextSteps(report) };
 }
 
 class FieldPlanner {

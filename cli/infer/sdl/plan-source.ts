@@ -92,7 +92,7 @@ class Writer {
   }
 }
 
-export function planSource({ collections, options }: Plan): string {
+export function planSource({ collections }: Plan): string {
   const writer = new Writer();
   const members = collections.map((one) => `  ${laidOut(writer.collection(one), '  ', lineColumns)},\n`);
   return `${importSource([...writer.helpers].sort())}
@@ -100,6 +100,6 @@ export function planSource({ collections, options }: Plan): string {
 const collections = {
 ${members.join('')}};
 
-export default defineCollections(collections${options === undefined ? '' : `, ${options}`});
+export default defineCollections(collections);
 `;
 }

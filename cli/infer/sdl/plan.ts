@@ -81,7 +81,5 @@ export class Report {
 
 export interface Plan {
   readonly collections: readonly PlannedCollection[];
-  /** The second argument of `defineCollections`, as source text. */
-  readonly options: string | undefined;
   readonly nextSteps: readonly string[];
 }
