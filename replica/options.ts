@@ -116,8 +116,6 @@ export interface ReplicaOptions {
   readonly reads?: FormatRange;
   /** The version of the package, which heartbeats tell the other replicas. */
   readonly release?: string;
-  /** D52. Set by a server that checks its site before it reads defaults. Heartbeats tell the other replicas. */
-  readonly checksDefaults?: true;
   readonly timing?: Partial<ReplicaTiming>;
 }
 

@@ -18,8 +18,6 @@ export interface PeerStatus {
   readonly unsent: number;
   /** Undefined if its heartbeats name none. */
   readonly release: string | undefined;
-  /** @see Heartbeat.checksDefaults */
-  readonly checksDefaults?: true | undefined;
   readonly reads: FormatRange;
 }
 

@@ -33,7 +33,6 @@ import { Deprecations } from './inspection/deprecations.ts';
 import { Inspector } from './inspection/inspector.ts';
 import type { Schedule } from './jobs/schedule.ts';
 import { schedulesHandler } from './jobs/schedule-commands.ts';
-import type { UpgradeCheck } from './migrations/defaults/upgrade-check.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import { FailedRequests } from './operation/failed-requests.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
@@ -58,6 +57,7 @@ import { clientOf } from './traffic/clients.ts';
 import type { Dismissals } from './traffic/dismissals.ts';
 import { Arrivals, Precedence } from './traffic/precedence.ts';
 import { SharedAddress } from './traffic/shared-address.ts';
+import type { UpgradeCheck } from './upgrades/defaults/upgrade-check.ts';
 
 export interface ApiParts extends AttachmentParts {
   readonly schema: GraphQLSchema;

@@ -17,7 +17,6 @@ import { type HubContact, hubContactOf, SiteLinks } from './inspection/site-link
 import type { Jobs } from './jobs/jobs.ts';
 import type { JobAccess } from './jobs/tools.ts';
 import { wait } from './jobs/waiting.ts';
-import type { UpgradeCheck } from './migrations/defaults/upgrade-check.ts';
 import type { Minimums } from './minimums/minimums.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import { openPasses } from './passes.ts';
@@ -33,6 +32,7 @@ import { sweepRequests } from './sites/request-sweep.ts';
 import { SpokeSockets } from './sites/spoke-sockets.ts';
 import { awaitedRefresh, misfitOf } from './sites/standing.ts';
 import type { Dismissals } from './traffic/dismissals.ts';
+import type { UpgradeCheck } from './upgrades/defaults/upgrade-check.ts';
 
 export interface Sites {
   readonly spokes: SpokeSockets;

@@ -34,7 +34,6 @@ import { openIdentity } from './identity/identity.ts';
 import { tokenIssuer } from './identity/issue-token.ts';
 import { release } from './inspection/release.ts';
 import { type JobParts, openJobs } from './jobs.ts';
-import { UpgradeCheck } from './migrations/defaults/upgrade-check.ts';
 import { AuditLog } from './operation/audit-log.ts';
 import { PersistedDocuments } from './operation/persisted-documents.ts';
 import { openPresence } from './presence.ts';
@@ -51,6 +50,7 @@ import { publishingErrors } from './telemetry/failure-channel.ts';
 import { HeapWatch } from './telemetry/heap-watch.ts';
 import { openTracing } from './telemetry/tracing/open-tracing.ts';
 import { Dismissals } from './traffic/dismissals.ts';
+import { UpgradeCheck } from './upgrades/defaults/upgrade-check.ts';
 
 export interface Tideline extends RequestHandler {
   readonly replica: Replica;
@@ -218,7 +218,6 @@ async function openWatchedStore(
     ...watchers,
     ownersOf: (document) => ownersOf(collections, document),
     release,
-    checksDefaults: true,
   };
   return await openStoreWithBuckets(configuration, options, closers, openStore);
 }

@@ -7,8 +7,8 @@ import { memberAt } from '../../definitions/required.ts';
 import { objectWithImplied } from '../../replica/crdt/implied.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { equalValues, type ValueObject } from '../../replica/values/value.ts';
-import { questionAbout, type Tally, talliesByCollection } from '../../server/migrations/defaults/question.ts';
-import { leavesQuestionOpen, testedFields } from '../../server/migrations/defaults/tested-fields.ts';
+import { questionAbout, type Tally, talliesByCollection } from '../../server/upgrades/defaults/question.ts';
+import { leavesQuestionOpen, testedFields } from '../../server/upgrades/defaults/tested-fields.ts';
 import type { Server } from '../client/server.ts';
 import { documentsIn } from './stored-findings.ts';
 

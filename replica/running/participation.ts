@@ -86,7 +86,6 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
       loadingGeneration: this.bucketLoads.generation,
       reads: this.#reads,
       release: this.#options.options.release,
-      checksDefaults: this.#options.options.checksDefaults,
       snapshotStore: this.#options.options.snapshotBucket?.address,
       ...this.#open?.parts.forgetter.heartbeat,
     };

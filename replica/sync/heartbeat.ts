@@ -24,8 +24,6 @@ export interface Heartbeat {
   readonly reads: FormatRange;
   /** The version of the sender's package, for operators; undefined if it names none. */
   readonly release?: string | undefined;
-  /** D52. Whether the sender's server checks its site before it reads defaults. */
-  readonly checksDefaults?: true | undefined;
   /** N4. The address of the bucket in which the sender wants the snapshots; undefined for Redis. */
   readonly snapshotStore?: string | undefined;
   /** X30. The newest request to forget that the sender has done, and what holds up its work. */
@@ -75,7 +73,6 @@ export function decodeHeartbeat(bytes: Uint8Array): Heartbeat {
     ...(isGenerationName(fields.loadingGeneration) && { loadingGeneration: fields.loadingGeneration }),
     ...(isCount(fields.forgotten) && { forgotten: fields.forgotten }),
     ...(typeof fields.forgettingProblem === 'string' && { forgettingProblem: fields.forgettingProblem }),
-    ...(fields.checksDefaults === true && { checksDefaults: true }),
     // Only operators read it, so a strange one does not cost the heartbeat.
     ...(isRelease(fields.release) && { release: fields.release }),
   };

@@ -209,7 +209,7 @@ const behindBy = (head: Head | undefined, own: Head): number =>
   head?.log === own.log ? Math.max(0, own.position - head.position) : own.position;
 
 function statusOf({ heartbeat, lastSeenAtMilliseconds, behindWhenSeen }: Peer, own: Head): PeerStatus {
-  const { origin, head, unsent, release, checksDefaults, reads } = heartbeat;
+  const { origin, head, unsent, release, reads } = heartbeat;
   return {
     id: origin,
     lastSeenAtMilliseconds,
@@ -218,7 +218,6 @@ function statusOf({ heartbeat, lastSeenAtMilliseconds, behindWhenSeen }: Peer, o
     behindWhenSeen,
     unsent,
     release,
-    checksDefaults,
     reads,
   };
 }

@@ -52,7 +52,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get hub() {
       return missing();
     },
-    get hasUncheckedDefaults() {
+    get storedIndexMarks() {
       return missing();
     },
     get otherSites() {

@@ -176,7 +176,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/config/' },
   { path: 'server/sinks/' },
   { path: 'server/erasure/' },
-  { path: 'server/migrations/defaults/' },
+  { path: 'server/upgrades/defaults/' },
   { path: 'server/inspection/' },
   { path: 'server/minimums/' },
   { path: 'server/backup/' },
