@@ -11,7 +11,7 @@ const clinic = (fields: string) => `import * as t from 'tideline';
     charts: t.collection('Chart', { ward: t.reference('wards'), title: t.string({ read: inMyWard }), ${fields} }, {
       access: { read: inMyWard },
     }),
-  });`;
+  }, { api: { generic: true } });`;
 
 const chart = (fields: string) => `upsertChart(chart: { _id: "c", ${fields} }) { __typename }`;
 const sync =

@@ -64,7 +64,7 @@ describe('a new document', () => {
       argument: 'note.title',
       message: 'note.title: title is required: give it a value other than null',
     });
-    expect(await api.refused(upsert, { note: null })).toMatchObject({ argument: 'note.title' });
+    expect(await api.refused(upsert, { note: { title: null } })).toMatchObject({ argument: 'note.title' });
     expect(await api.refused(upsert, { note: { title: 'a', status: null } })).toMatchObject({
       argument: 'note.status',
     });
@@ -105,7 +105,7 @@ describe('a required field', () => {
 
   it('keeps a document that lacks it out of typed reads, but lets it be changed', async () => {
     await writeUnchecked('older', { tags: ['x'] });
-    expect(await api.run('{ note(id: "older") { title } }')).toEqual({ note: { title: null } });
+    expect(await api.run('{ note(id: "older") { title } }')).toEqual({ note: null });
     await api.run('mutation { updateNote(id: "older", set: { tags: [] }) { __typename } }');
     await api.run(update, { id: 'older', set: { title: 'Found' } });
     expect(await api.run('{ note(id: "older") { title tags } }')).toEqual({ note: { title: 'Found', tags: [] } });

@@ -61,6 +61,7 @@ export default defineCollections(
     runs: collection('Run', { times: counter() }),
   },
   {
+    api: { generic: true },
     spokes: {
       shop: {
         teams: ofStore,

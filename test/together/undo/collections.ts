@@ -100,6 +100,7 @@ export default defineCollections(
     letters: collection('Letter', { invoice: reference('invoices', parent) }),
   },
   {
+    api: { generic: true },
     history: { days: 30 },
     spokes: { shop: { orders: { where: { store: { eq: claim('store') } }, write: true }, lines: { write: true } } },
     sinks: { sales: feed({ collections: ['orders'] }) },
