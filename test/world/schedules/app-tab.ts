@@ -218,9 +218,11 @@ export class AppTab {
     const passingCodes = passingCodesOf(this.#outages.isOn);
     if (errors?.some(({ extensions }) => !passingCodes.includes(String(extensions?.code))))
       this.#recorder.fault('failed read', `${reader} gets ${JSON.stringify(errors)}`);
-    if (!data || errors) this.#outdate(name);
+    // A marked result may have the device's topics beside an older list of the server.
+    const hasNoVersion = name === 'shelves' && (stale || partial);
+    if (!data || errors || hasNoVersion) this.#outdate(name);
     else if (name === 'shelves') this.#recorder.shelves(data, reader, this.#shelves?.count ?? 0);
-    else if (this.#budget && (stale || partial)) this.#takeMarked(name, data);
+    else if (stale || partial) this.#takeMarked(name, data);
     else this.#takeWhole(name, data, reader, source);
   }
 
