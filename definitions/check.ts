@@ -23,7 +23,7 @@ import type {
   IfRemoved,
   Judge,
 } from './definitions.ts';
-import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
+import { checkIndexes, indexesOf, withCountsMarked, withIndexesOfExpiry } from './indexes.ts';
 import { reservedSingulars, singularField } from './names.ts';
 import { incompleteIndexOf } from './non-null.ts';
 import { connectReferences, refersOutside } from './references.ts';
@@ -299,7 +299,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   return {
     collections,
     indexes: [
-      ...withIndexesOfExpiry(collections, indexesOf(collections)),
+      ...withIndexesOfExpiry(collections, withCountsMarked(collections, indexesOf(collections))),
       ...collections.flatMap(textIndexOf),
       ...collections.flatMap(incompleteIndexOf),
     ],

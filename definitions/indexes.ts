@@ -13,7 +13,7 @@ import { referenceShownBy, storedKey } from './names.ts';
 import { indexOfReference } from './reference-paths.ts';
 import { withIndexesOfRules } from './rule-reach.ts';
 import { indexFieldsOf, uniqueKeysOf } from './unique-keys.ts';
-import { type DefinedField, definedFields, fieldAt, hasItems } from './values.ts';
+import { type DefinedField, definedFields, fieldAt, fieldBelow, hasItems } from './values.ts';
 
 type Index = readonly IndexField[];
 
@@ -125,6 +125,18 @@ export const serves = ({ collection, fields }: IndexDefinition, needed: IndexDef
   collection === needed.collection &&
   textOf(fields.slice(0, needed.fields.length)) === textOf(needed.fields) &&
   fields.slice(needed.fields.length).every(({ kind }) => kind === 'value');
+
+/** A float may still be stored as the counter that it once was. */
+export function withCountsMarked(
+  collections: readonly CollectionDefinition[],
+  indexes: readonly IndexDefinition[],
+): readonly IndexDefinition[] {
+  return indexes.map((index) => {
+    const { fields = {} } = collections.find(({ name }) => name === index.collection) ?? {};
+    const kinds = index.fields.map(({ path }) => fieldBelow({ kind: 'map', fields }, path)?.kind);
+    return kinds.includes('counter') || kinds.includes('float') ? { ...index, hasCounts: true } : index;
+  });
+}
 
 /** A compound index cannot serve: the removal reads in the order of the instant and the id. */
 export function withIndexesOfExpiry(

@@ -3,6 +3,7 @@
  * part alone, so its results would replace the rest. docs/internals/migrations.md
  */
 
+import { minus } from '../common/amounts.ts';
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { valueAt } from '../replica/crdt/document.ts';
@@ -164,7 +165,7 @@ export class MovedParts {
     for (const { path, field } of target ? fieldsIn({ path: [key], field: target }, alone.get(key)) : []) {
       if (field.kind !== 'counter') continue;
       const count = Number(resultAt(alone, path) ?? 0);
-      const by = count - Number(resultAt(uncounted, path) ?? 0);
+      const by = minus(count, Number(resultAt(uncounted, path) ?? 0));
       if (by !== 0) increments.push({ kind: 'increment', path, by });
       if (by !== 0 || count === 0) unset.add(formatKeypath(path));
     }

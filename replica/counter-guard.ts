@@ -16,7 +16,7 @@ export interface GuardedRun {
   /** With the system documents. */
   readonly documents: readonly DraftedDocument[];
   /** The transaction counts only if it leaves these counters at their minimums or above, or leaves no document. */
-  requireMinimums(document: DocumentName, minimums: readonly Minimum[]): void;
+  requireMinimums(document: DraftedDocument, minimums: readonly Minimum[]): void;
   /** Whether the transaction has generated this id, so that no other one creates a document with it. */
   isGenerated(id: string): boolean;
   /** Whether this site is a spoke that has the documents of the collection from its hub. */

@@ -133,7 +133,8 @@ function computationOf(input: ComputationInput, argument: string, scope: Scope):
     const text = input[kind];
     if (typeof text !== 'string') continue;
     const path = checkComparedPath(text, `${argument}.${kind}`, scope);
-    return { kind, path, isDecimal: formAt(path) === 'decimal' };
+    if (formAt(path) === 'decimal') return { kind, path, numbers: 'decimals' };
+    return { kind, path, numbers: scope.fieldAt(storedPath(path))?.kind === 'counter' ? 'counts' : 'floats' };
   }
   throw new BadUserInputError(argument, 'needs one of sum, avg, min, max, countValues');
 }

@@ -1,5 +1,7 @@
 /** Merges the unsent edits of a document with the server's newest state of it, field by field, as the server will. */
+
 import { deepEqual } from 'rxdb';
+import { minus, plus } from '../../common/amounts.ts';
 import { isMap } from '../connection/keypath.ts';
 
 /** The fields of a document without `_id`. */
@@ -36,7 +38,8 @@ function mergedFields(
     if (deepEqual(edited, former)) continue;
     const at = [...path, key];
     if (edited === undefined) delete result[key];
-    else if (typeof edited === 'number' && isCounter(at)) result[key] = numberOf(present) + edited - numberOf(former);
+    else if (typeof edited === 'number' && isCounter(at))
+      result[key] = plus(numberOf(present), minus(edited, numberOf(former)));
     else if (isMap(edited) && isMap(present)) {
       result[key] = mergedFields(edited, isMap(former) ? former : {}, present, at, isCounter);
     } else if (isMap(edited) && isMap(former) && present == null) {

@@ -1,5 +1,7 @@
 /** What a write changes in a row, and how that looks on a newer state of the row. */
+
 import { type Collection, deepEquals } from '@tanstack/db';
+import { minus, plus } from '../../common/amounts.ts';
 import { isMap } from '../connection/keypath.ts';
 import { type Identified, type Write, withoutVirtualFields } from './write.ts';
 
@@ -81,7 +83,7 @@ function counted(change: Change, row: object, counters: readonly string[]): Chan
   const { path, was = 0, is } = change;
   const shown = valueAt(row, path);
   const areNumbers = typeof was === 'number' && typeof is === 'number' && typeof shown === 'number';
-  return areNumbers && counters.includes(path.join('.')) ? { ...change, is: shown + is - was } : change;
+  return areNumbers && counters.includes(path.join('.')) ? { ...change, is: plus(shown, minus(is, was)) } : change;
 }
 
 function assign(draft: object, shown: object | undefined, row: object): void {

@@ -7,10 +7,11 @@
  * RR-7506, 2011). Births and floors are ours.
  */
 
+import { sumOfAmounts } from '../../common/amounts.ts';
 import { type Entry, type Stamp, sameStamp } from './stamp.ts';
 import type { CellTotals, Totals } from './totals.ts';
 import type { Origin, Writer } from './version.ts';
-import { aboveFloor, noteReset, type Voided, voidUpTo, without } from './voided.ts';
+import { aboveFloor, amountIn, noteReset, type Voided, voidUpTo, without } from './voided.ts';
 
 /** The count of one origin since one birth. Each floor is <= its total, and at least one is below it. */
 export interface Cell extends CellTotals {
@@ -30,16 +31,39 @@ export interface Counter {
 
 export const emptyCounter: Counter = { presence: [], bases: [], cells: [] };
 
-/**
- * M12. The latest base plus the sum of the cells. A floating-point sum depends on its order, so the order of the cells
- * is fixed and replicas agree to the last bit. The value saturates at the largest finite number.
- */
+/** M12. The latest base plus the decimal sum of the cells. The value saturates at the largest finite number. */
 export function counterValue({ bases, cells }: Counter): number {
+  const base = bases[0]?.value ?? 0;
+  return cells.length === 0 ? base : saturated(sumOfAmounts(termsOf(base, cells)));
+}
+
+function termsOf(base: number, cells: readonly Cell[]): readonly number[] {
+  const terms = [base];
+  for (const { up, down, upFloor, downFloor, voided } of cells) {
+    terms.push(up, -upFloor, -down, downFloor);
+    if (voided) terms.push(-amountIn(voided.up), amountIn(voided.down));
+  }
+  return terms;
+}
+
+/**
+ * The value as a sum of floats, by which the log judges minimums. That is part of the log's format: replicas of every
+ * release must come to the same ruling. Such a sum depends on its order, so the order of the cells is fixed.
+ */
+export function floatValue({ bases, cells }: Counter): number {
   let counted = 0;
   for (const cell of cells) counted += countOf(cell);
-  const value = (bases[0]?.value ?? 0) + counted;
-  return Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE);
+  return saturated((bases.at(0)?.value ?? 0) + counted);
 }
+
+/** The most by which `floatValue` may miss the value, apart from noise in the totals. */
+export function floatError({ bases, cells }: Counter): number {
+  const terms = termsOf(bases.at(0)?.value ?? 0, cells);
+  const size = terms.reduce((sum, term) => sum + Math.abs(term), 0);
+  return size <= Number.MAX_SAFE_INTEGER && terms.every(Number.isInteger) ? 0 : size * Number.EPSILON;
+}
+
+const saturated = (value: number): number => Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE);
 
 function countOf({ up, down, upFloor, downFloor, voided }: Cell): number {
   const counted = up - upFloor - (down - downFloor);
@@ -128,11 +152,6 @@ function replaceCell(cells: readonly Cell[], cell: Cell): readonly Cell[] {
   return isSpent(cell) ? [...before, ...after] : [...before, cell, ...after];
 }
 
-/** The newest of an origin's cells: the one it counts into. */
-export function ownCell(cells: readonly Cell[], origin: Origin): Cell | undefined {
-  return cells.findLast((cell) => cell.origin === origin);
-}
-
 export function sameCounter(a: Counter, b: Counter): boolean {
   return (
     a.presence.length === b.presence.length &&
@@ -150,4 +169,6 @@ const isSame = (a: Stamp, b: Stamp | undefined): boolean => b !== undefined && s
 
 /** Whether both have the same count. Void transactions change the totals of a cell, but not its count. */
 const isSameCell = (a: Cell, b: Cell | undefined): boolean =>
-  b !== undefined && compareCells(a, b) === 0 && countOf(a) === countOf(b);
+  b !== undefined && compareCells(a, b) === 0 && decimalCountOf(a) === decimalCountOf(b);
+
+const decimalCountOf = (cell: Cell): number => sumOfAmounts(termsOf(0, [cell]));

@@ -90,11 +90,6 @@ export class CounterNode extends Stamp implements DocumentNode {
     return this.birth === birth && this.cellOrigin === origin;
   }
 
-  /** The cell that an origin counts into; undefined if it has none here. */
-  cellOf(origin: Origin): Cell | undefined {
-    return origin === this.cellOrigin ? this.cell : undefined;
-  }
-
   get cell(): Cell {
     const { cellOrigin, birth, up, down, upFloor, downFloor } = this;
     return { origin: cellOrigin, birth, up, down, upFloor, downFloor };

@@ -4,6 +4,7 @@
  * which must not count. A void reset drops cells for its writer, so a later reset by that writer names no floors for
  * them. The amount of a transaction that the log went on without is void, too (M28).
  */
+import { minus, sumOfAmounts } from '../../common/amounts.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { Stamp } from './stamp.ts';
 import type { CellTotals, Totals } from './totals.ts';
@@ -34,9 +35,13 @@ interface VoidableCell extends CellTotals {
 
 const nothing: Voided = { up: [], down: [], resets: [] };
 
-export const sumOf = (counts: readonly VoidCount[]): number => counts.reduce((sum, { amount }) => sum + amount, 0);
+const sumOf = (counts: readonly VoidCount[]): number => counts.reduce((sum, { amount }) => sum + amount, 0);
 
-/** The amount by which the totals of a cell are too high. */
+/** The decimal sum of void amounts. Each is stored as a difference of floats, with the noise of its totals. */
+export const amountIn = (counts: readonly VoidCount[]): number =>
+  sumOfAmounts(counts.map(({ from, upTo, amount }) => minus(Math.min(from + amount, upTo), from)));
+
+/** The amount by which the totals of a cell are too high, as a sum of floats. */
 export const without = ({ up, down }: Voided): number => sumOf(up) - sumOf(down);
 
 /** Whether a cell has counted up to these totals. */

@@ -43,3 +43,6 @@ export const nameOf = (type: FieldType | undefined): string => `a ${type?.toLowe
 
 export const isNumber = (value: Value | undefined): value is number | bigint =>
   typeof value === 'number' || typeof value === 'bigint';
+
+export const tooLarge = (path: Path, by: number, remedy: string): BadUserInputError =>
+  new BadUserInputError('increment', `${by} cannot be added to ${formatKeypath(path)}: ${remedy}`);

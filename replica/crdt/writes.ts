@@ -1,11 +1,14 @@
 /** Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, "Writes". */
 
+import { isSameAmount } from '../../common/amounts.ts';
 import { BadUserInputError, IdImmutableError } from '../../common/errors.ts';
+import { counterLimits } from '../../common/limits/counters.ts';
 import { isWithin, type Path, pathBelow } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';
 import { applyEffect, applyOperation } from './apply.ts';
 import type { Backfill, Backfilling } from './backfill.ts';
-import { counterValue, ownCell } from './counter.ts';
+import { counterValue, emptyCounter } from './counter.ts';
+import { countFor } from './counting.ts';
 import type { Intent, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { floorsOf } from './floors.ts';
@@ -13,11 +16,18 @@ import { Edit } from './map.ts';
 import { counterIsLive, emptyNode, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
 import type { SeenPart } from './seen-part.ts';
 import { shownValue } from './shown.ts';
-import type { Totals } from './totals.ts';
-import { CounterNode, RegisterNode } from './tree.ts';
+import { RegisterNode } from './tree.ts';
 import { type IsCounter, isKept, type UpsertOptions } from './upsert-options.ts';
 import type { Writer } from './version.ts';
-import { checkLevels, checkNotWithinRegister, checkPath, isNumber, mismatch, nameOf } from './write-checks.ts';
+import {
+  checkLevels,
+  checkNotWithinRegister,
+  checkPath,
+  isNumber,
+  mismatch,
+  nameOf,
+  tooLarge,
+} from './write-checks.ts';
 
 export type WriteStrategy = 'MERGE' | 'INSERT_IF_ABSENT' | 'INSERT_DEFAULT_IF_ABSENT' | 'UPDATE_DIFFERENT';
 
@@ -38,6 +48,10 @@ export type UpdateOperation =
   | { readonly kind: 'increment'; readonly path: Path; readonly by: number };
 
 const nothing: readonly never[] = [];
+
+/** An export or a device may have a counter's value with the noise of a float. */
+const isSameCount = (count: Value | undefined, given: number | bigint): boolean =>
+  typeof count === 'number' && typeof given === 'number' ? isSameAmount(count, given) : equalValues(count, given);
 
 /** A document while one transaction writes to it. Each write is based on the current state and applied at once. */
 export class DocumentDraft {
@@ -150,7 +164,7 @@ export class DocumentDraft {
 
   /**
    * @throws {TypeMismatchError} @throws {IdImmutableError}
-   * @throws {BadUserInputError} if the path is too deep, or a count would not be finite
+   * @throws {BadUserInputError} if the path is too deep, or an amount is too large to add
    */
   update(operation: UpdateOperation, isCounter: IsCounter): void {
     const { kind, path } = operation;
@@ -217,11 +231,11 @@ export class DocumentDraft {
     if (counted && !(isBase && this.#earlier?.resetsExactly(this.former, path))) {
       // M33. The client may have read another number than the counter has now. If that is in doubt, both are kept.
       const read = options.isReset ? [] : [counterValue(counted), this.#earlier?.valueThen(counted, path)];
-      if (!read.some((number) => equalValues(number, value))) this.#assign(path, node, value, options.isDefault);
+      if (!read.some((number) => isSameCount(number, value))) this.#assign(path, node, value, options.isDefault);
       return;
     }
     if (type === 'COUNTER') {
-      if (equalValues(node && shownValue(node), value)) return;
+      if (isSameCount(node && shownValue(node), value)) return;
       throw mismatch(path, 'is a counter: change it with increment, or replace it by a number with set');
     }
     if (type === undefined && options.isCounter(path)) this.#makeCounter(path, value, options.isDefault);
@@ -318,7 +332,7 @@ export class DocumentDraft {
     }
   }
 
-  /** M21. Counts into this origin's newest cell, or into a new one. */
+  /** M21. Counts into a cell of this origin. */
   #increment(path: Path, by: number): void {
     if (!Number.isFinite(by)) throw new BadUserInputError('increment.by', 'must be a finite number');
     this.#makeAncestors(path);
@@ -327,21 +341,30 @@ export class DocumentDraft {
     if (type !== undefined && type !== 'COUNTER') {
       throw mismatch(path, `is ${nameOf(type)} and not a counter: use replaceWithCounter, or set`);
     }
+    if (Math.abs(counterValue(node?.counter ?? emptyCounter) + by) > counterLimits.value)
+      throw tooLarge(path, by, `a counter stays within ±${counterLimits.value}, so add less, or reset it with remove`);
     this.#count(path, node, by);
   }
 
   #count(path: Path, node: DocumentNode | undefined, by: number): void {
-    const { origin } = this.writer;
+    const { origin, number } = this.writer;
     const whole = this.#earlier ? nodeAt(this.#root, path) : node;
-    const own = whole instanceof CounterNode ? whole.cellOf(origin) : ownCell(whole?.counter?.cells ?? [], origin);
-    const before: Totals = { up: own?.up ?? 0, down: own?.down ?? 0 };
-    const after: Totals =
-      by >= 0 ? { up: before.up + by, down: before.down } : { up: before.up, down: before.down - by };
-    if (!Number.isFinite(after.up) || !Number.isFinite(after.down)) {
-      throw new BadUserInputError('increment.by', 'would take the counter past the largest finite number');
-    }
-    const birth = own?.birth ?? this.writer.number;
-    this.#apply({ kind: 'increment', path, birth, before, after, isDefault: false });
+    const own = (whole?.counter?.cells ?? nothing).filter((cell) => cell.origin === origin);
+    const count = countFor(own, number, by);
+    if (count === undefined)
+      throw tooLarge(
+        path,
+        by,
+        'it has counted too much to stay exact, so add smaller amounts, or reset it with remove',
+      );
+    this.#apply({
+      kind: 'increment',
+      path,
+      birth: count.birth,
+      before: count.before,
+      after: count.after,
+      isDefault: false,
+    });
   }
 
   /** M17. Creates the maps above the written path, wherever nothing or null is shown. */

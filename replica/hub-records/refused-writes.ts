@@ -1,10 +1,12 @@
 /** S7, S50. How a hub stores the content of a refused write, and reads it again. */
+
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { decodeDelta, encodeDelta } from '../codec/delta-codec.ts';
 import type { Backfill, Backfilling, Source } from '../crdt/backfill.ts';
 import type { Delta, DocumentName, Intent, WireOperation } from '../crdt/delta.ts';
 import { valueAt } from '../crdt/document.ts';
+import { amountOf } from '../crdt/totals.ts';
 import { atOnce } from '../environment/turns.ts';
 import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
@@ -131,8 +133,7 @@ function contentIn(content: readonly Written<Described>[]): readonly Written[] {
 function intentOf(operation: WireOperation): Intent & Backfilling {
   const { observed: _, original: __, ...effect } = operation;
   if (effect.kind !== 'increment') return effect;
-  const { kind, path, before, after } = effect;
-  return { kind, path, by: after.up - before.up - (after.down - before.down) };
+  return { kind: effect.kind, path: effect.path, by: amountOf(effect) };
 }
 
 function described(intent: Intent): Described {

@@ -2,6 +2,7 @@
  * The file in the data folder for transactions that came too late for the log: one line of JSON for each, readable for
  * people and programs. docs/guide/recovery.md, section "What came too late".
  */
+
 import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -10,6 +11,7 @@ import { renameWithRetries } from '../../common/files/rename.ts';
 import { decodeDelta } from '../codec/delta-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { WireOperation } from '../crdt/delta.ts';
+import { amountOf } from '../crdt/totals.ts';
 import type { IsErased, JournaledTransaction } from '../log/journal.ts';
 import { jsonFromValue } from '../values/json.ts';
 import { formatKeypath } from '../values/keypath.ts';
@@ -130,10 +132,8 @@ function describeOperation(operation: WireOperation): object {
       return { makeMap: path };
     case 'makeCounter':
       return { makeCounter: path, base: operation.base };
-    case 'increment': {
-      const { before, after } = operation;
-      return { increment: path, by: after.up - before.up - (after.down - before.down) };
-    }
+    case 'increment':
+      return { increment: path, by: amountOf(operation) };
     case 'remove':
       return { remove: path };
   }

@@ -1,7 +1,7 @@
 /** C51, C52. Shows the runs of one commit to the guard of counters, and lets them build on undecided decrements. */
 import type { CounterGuard, DraftedDocument, GuardedRun } from '../counter-guard.ts';
-import { isCounterCondition } from '../crdt/counter-conditions.ts';
-import type { Condition } from '../crdt/delta.ts';
+import { isCounterCondition, isTooCoarseForLog, minimumForLog } from '../crdt/counter-conditions.ts';
+import type { Condition, Minimum } from '../crdt/delta.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
@@ -41,6 +41,9 @@ export class GuardedCommit {
   buildOnDecrements(view: PrivateView, base: OpenView, lastConditions: readonly Condition[] = []): void {
     const { undecided, prefix } = this.#state;
     for (const name of lastConditions.filter(isCounterCondition)) {
+      // A run under the origin of conditional transactions may round an amount otherwise, and lower nothing. Without a
+      // condition it would go back to the other origin, and so on for ever.
+      countersOf(view).requireMinimums(name, []);
       const decrement = undecided.lastDecrement(name);
       if (decrement === undefined) continue;
       const state = undecided.replayedOver(name, base.former(name.collection, name.id).state, prefix.ancestry);
@@ -64,11 +67,20 @@ export class GuardedCommit {
     return {
       writer: view,
       documents,
-      requireMinimums: (document, minimums) => countersOf(view).requireMinimums(document, minimums),
+      requireMinimums: (document, minimums) => requireMinimums(view, document, minimums),
       isGenerated: (id) => generatedIds.has(id),
       isFromHub: (collection) => this.#logged.isFromHub(collection),
     };
   }
+}
+
+function requireMinimums(view: PrivateView, document: DraftedDocument, minimums: readonly Minimum[]): void {
+  const after = document.after?.state;
+  countersOf(view).requireMinimums(
+    document,
+    minimums.map((minimum) => minimumForLog(minimum, after)),
+  );
+  if (minimums.some(({ path }) => isTooCoarseForLog(after, path))) view.require(document.collection, document.id);
 }
 
 function countersOf(view: PrivateView): CounterRun {

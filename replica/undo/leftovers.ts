@@ -1,4 +1,5 @@
 /** H35. What undos have written to a document in the place of entries and increments that a removal had seen. */
+import { minus, plus } from '../../common/amounts.ts';
 import { type Cell, type Counter, counterValue, emptyCounter, raiseFloors } from '../crdt/counter.ts';
 import type { DotName, Floor, WireOperation } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
@@ -164,14 +165,17 @@ export class Leftovers {
     });
     const cells = this.#uncovered(path, hasSeenMistake ? keptIn(mistaken, before.cells) : before.cells);
     const kept = counterValue({ ...emptyCounter, cells: keptIn(restored, cells) });
-    const rest = counterValue({ ...emptyCounter, bases, cells }) - kept;
+    const rest = minus(counterValue({ ...emptyCounter, bases, cells }), kept);
     return bases.length === 0 && rest === 0 && (cells.length === 0 || kept !== 0) ? undefined : rest;
   }
 
   #raise(path: Path, { cell, up, down }: Growth): void {
     const key = cellKey(path, cell);
     const { up: lowUp = 0, down: lowDown = 0 } = this.#floors.get(key) ?? {};
-    this.#floors.set(key, { up: Math.max(lowUp, cell.upFloor) + up, down: Math.max(lowDown, cell.downFloor) + down });
+    this.#floors.set(key, {
+      up: plus(Math.max(lowUp, cell.upFloor), up),
+      down: plus(Math.max(lowDown, cell.downFloor), down),
+    });
   }
 
   #hasSeen(path: Path, cell: Cell): boolean {

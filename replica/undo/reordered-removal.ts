@@ -1,4 +1,5 @@
 /** H38. Gives a removal the states that it would have had if it had come after the undos that enclose it. */
+import { minus } from '../../common/amounts.ts';
 import { applyOperations, existingState, stampsInNode, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { Edit } from '../crdt/map.ts';
@@ -64,7 +65,7 @@ export function reordered(
     ];
     for (const path of restoredPaths(undo, removed)) {
       // The undo may not have seen the other increments that the removal has reset.
-      const by = countAt(original, path) - countAt(mistaken, path);
+      const by = minus(countAt(original, path), countAt(mistaken, path));
       if (typeOf(nodeAt(before?.root, path)) === 'COUNTER' && !Number.isNaN(by))
         early.redo({ kind: 'increment', path, by });
       else copy(restored, early, path);

@@ -1,4 +1,5 @@
 /** The operations that give a node of a document its former content. */
+import { minus } from '../../common/amounts.ts';
 import { type Cell, type Counter, compareCells, counterValue, emptyCounter } from '../crdt/counter.ts';
 import type { DotName, Intent, WireOperation } from '../crdt/delta.ts';
 import type { DocumentNode, FieldType } from '../crdt/document-node.ts';
@@ -47,7 +48,7 @@ export function countedBetween(before: MaybeNode, after: MaybeNode): number | un
       cell?.upFloor === was.upFloor && cell.downFloor === was.downFloor && cell.up >= was.up && cell.down >= was.down
     );
   });
-  return isKept ? counterValue({ ...emptyCounter, cells }) - counterValue({ ...former, bases: none }) : undefined;
+  return isKept ? minus(counterValue({ ...emptyCounter, cells }), counterValue({ ...former, bases: none })) : undefined;
 }
 
 export const cellIn = (counter: Counter | undefined, cell: Cell): Cell | undefined =>
@@ -59,7 +60,7 @@ export type Growth = Totals & { readonly cell: Cell };
 export function growth(before: MaybeNode, after: MaybeNode): Growth | undefined {
   for (const cell of after?.counter?.cells ?? []) {
     const { up = cell.upFloor, down = cell.downFloor } = cellIn(before?.counter, cell) ?? {};
-    if (cell.up > up || cell.down > down) return { cell, up: cell.up - up, down: cell.down - down };
+    if (cell.up > up || cell.down > down) return { cell, up: minus(cell.up, up), down: minus(cell.down, down) };
   }
   return undefined;
 }
@@ -69,7 +70,7 @@ export function isUnreset(before: MaybeNode, after: MaybeNode, present: MaybeNod
   const grown = typeOf(present) === 'COUNTER' ? growth(before, after) : undefined;
   const now = grown && cellIn(present?.counter, grown.cell);
   if (!grown || !now) return false;
-  return now.upFloor + grown.up <= grown.cell.up && now.downFloor + grown.down <= grown.cell.down;
+  return minus(grown.cell.up, now.upFloor) >= grown.up && minus(grown.cell.down, now.downFloor) >= grown.down;
 }
 
 /** The removal of the entries that a conflict has gained; undefined unless that leaves exactly the wanted node. */

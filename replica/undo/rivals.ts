@@ -1,4 +1,5 @@
 /** H39. Takes a transaction's entries out of a node, and leaves the entries of concurrent writes: its rivals. */
+import { minus } from '../../common/amounts.ts';
 import { counterValue } from '../crdt/counter.ts';
 import type { Intent } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
@@ -87,7 +88,7 @@ export function recount(path: Path, { before, after, present }: Nodes): Change |
   const bases = present?.counter?.bases ?? [];
   const isLeft = isEntryOf(after);
   if (!bases.every(({ stamp }) => stamp.isDefault || isLeft(stamp))) return undefined;
-  const base = former - (after?.counter ? counterValue({ ...after.counter, bases: [] }) : 0);
+  const base = after?.counter ? minus(former, counterValue({ ...after.counter, bases: [] })) : former;
   const observed = distinctDots(bases.map(({ stamp }) => stamp));
   const original = originalOf(stampsIn(before));
   const intent: Intent = { original, observed, kind: 'makeCounter', path, base, isDefault: false };

@@ -116,9 +116,9 @@ function computationsIn(
     if (!isNumeric(field) || !isSelected(selected, key, field)) return [];
     const paths = lists.flatMap((list) => shownNames(key, field).map(({ name }) => [list, name]));
     const kinds = new Set(paths.flatMap((path) => [...selectedFields(info, path)]));
-    const isDecimal = isExact(field);
+    const numbers = isExact(field) ? 'decimals' : field.kind === 'counter' ? 'counts' : 'floats';
     const path = sortedPath([key], field.kind);
-    return computations.filter((kind) => kinds.has(kind)).map((kind) => ({ kind, path, isDecimal }));
+    return computations.filter((kind) => kinds.has(kind)).map((kind) => ({ kind, path, numbers }));
   });
 }
 

@@ -1,5 +1,7 @@
 /** S81, S82. What a write needs from the decider of a document, and what that site has granted to other writes. */
+
 import { hash } from 'node:crypto';
+import { plus } from '../../common/amounts.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
@@ -37,7 +39,7 @@ export function totalsOf(claims: readonly Claim[]): ReadonlyMap<string, number> 
   const totals = new Map<string, number>();
   for (const { path, amount } of claims.flatMap((claim) => (claim === 'whole' ? [] : claim))) {
     const key = formatKeypath(path);
-    totals.set(key, (totals.get(key) ?? 0) + amount);
+    totals.set(key, plus(totals.get(key) ?? 0, amount));
   }
   return totals;
 }

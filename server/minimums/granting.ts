@@ -1,4 +1,5 @@
 /** S81, S82. The decider answers the requests of other sites, in transactions that compete with its own writes. */
+import { minus } from '../../common/amounts.ts';
 import { minimumsOf } from '../../definitions/counter-minimums.ts';
 import { countAt } from '../../replica/crdt/counter-conditions.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
@@ -115,11 +116,11 @@ function verdictOn({ claim }: StoredRequest, document: StoredDocument | undefine
     return grants.length === 0 ? { kind: 'granted', claim: 'whole' } : { kind: 'open' };
   const claims = grants.map((grant) => grant.claim);
   if (claims.includes('whole')) return { kind: 'open' };
-  const place = claim.findIndex(({ path, amount, min }) => countAt(document.state, path) - amount < min);
+  const place = claim.findIndex(({ path, amount, min }) => minus(countAt(document.state, path), amount) < min);
   if (place >= 0) return { kind: 'lacking', place };
   const held = totalsOf([...claims, claim]);
   const fits = claim.every(
-    ({ path, min }) => countAt(document.state, path) - (held.get(formatKeypath(path)) ?? 0) >= min,
+    ({ path, min }) => minus(countAt(document.state, path), held.get(formatKeypath(path)) ?? 0) >= min,
   );
   return fits ? { kind: 'granted', claim } : { kind: 'open' };
 }

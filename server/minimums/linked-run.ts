@@ -1,4 +1,5 @@
 /** S80 to S83. At a linked site, one run of a transaction gets the consent of each document's decider. */
+import { plus } from '../../common/amounts.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { DraftedDocument, GuardedRun } from '../../replica/counter-guard.ts';
@@ -74,7 +75,7 @@ export class LinkedRun {
     if (grants.length === 0) return;
     const claims = grants.map(({ claim }) => claim);
     const held = totalsOf(claims);
-    const raised = lowerings.map(({ path, min }) => ({ path, min: min + (held.get(formatKeypath(path)) ?? 0) }));
+    const raised = lowerings.map(({ path, min }) => ({ path, min: plus(min, held.get(formatKeypath(path)) ?? 0) }));
     const hasEnough = raised.every(({ path, min }) => countAt(document.after?.state, path) >= min);
     if (claimOf(concern) === 'whole' || claims.includes('whole') || !hasEnough)
       this.#reserved.push({ collection: document.collection, id: document.id, grants });

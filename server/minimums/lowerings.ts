@@ -1,10 +1,13 @@
 /** C52. Finds the counters with a minimum that the writes to a document may lower, at any place in the log. */
+
+import { sumOfAmounts } from '../../common/amounts.ts';
 import { PreconditionFailedError } from '../../common/errors.ts';
 import { anyKey, type DefinedMinimum, pathsOf } from '../../definitions/counter-minimums.ts';
 import type { DraftedDocument } from '../../replica/counter-guard.ts';
 import { countAt } from '../../replica/crdt/counter-conditions.ts';
 import type { Minimum, WireOperation } from '../../replica/crdt/delta.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
+import { amountOf } from '../../replica/crdt/totals.ts';
 import { formatKeypath, isWithin, type Path } from '../../replica/values/keypath.ts';
 
 export interface Lowering extends Minimum {
@@ -19,8 +22,8 @@ export interface Lowering extends Minimum {
 /** The effect of a transaction on one counter. */
 interface Effect {
   readonly path: Path;
-  /** The sum of its increments and decrements. */
-  sum: number;
+  /** Its increments and decrements. */
+  readonly amounts: number[];
   isReplaced: boolean;
 }
 
@@ -55,7 +58,7 @@ function effectsOn(document: DraftedDocument, { pattern, min }: DefinedMinimum):
   const effects = new Map<string, Effect>();
   const effectAt = (path: Path): Effect => {
     const key = formatKeypath(path);
-    const effect = effects.get(key) ?? { path, sum: 0, isReplaced: false };
+    const effect = effects.get(key) ?? { path, amounts: [], isReplaced: false };
     effects.set(key, effect);
     return effect;
   };
@@ -67,7 +70,7 @@ function effectsOn(document: DraftedDocument, { pattern, min }: DefinedMinimum):
     const below = [...operation.path.slice(0, pattern.length), ...pattern.slice(operation.path.length)];
     const isCount = operation.kind === 'increment' && operation.path.length === pattern.length;
     for (const path of countersIn(document, below)) {
-      if (isCount) effectAt(path).sum += amountOf(operation);
+      if (isCount) effectAt(path).amounts.push(amountOf(operation));
       else if (!isHarmless(operation, path, document)) effectAt(path).isReplaced = true;
     }
   }
@@ -84,9 +87,6 @@ function countersIn({ before, after }: DraftedDocument, pattern: DefinedMinimum[
   return [...new Map(paths.map((path) => [formatKeypath(path), path])).values()];
 }
 
-const amountOf = ({ before, after }: Extract<WireOperation, { kind: 'increment' }>): number =>
-  after.up - before.up - (after.down - before.down);
-
 /** Making a map above a counter drops nothing of it, unless an object that was stored whole had the number. */
 function isHarmless(operation: WireOperation, counter: Path, { before, after }: DraftedDocument): boolean {
   if (operation.kind !== 'makeMap' || isWithin(operation.path, counter)) return false;
@@ -96,7 +96,8 @@ function isHarmless(operation: WireOperation, counter: Path, { before, after }: 
 const shownIn = (document: DraftedDocument['before'], path: Path) => document && valueAt(document.state, path);
 
 function loweringBy(effect: Effect, document: DraftedDocument, minimum: DefinedMinimum): readonly Lowering[] {
-  const { path, sum, isReplaced } = effect;
+  const { path, amounts, isReplaced } = effect;
+  const sum = sumOfAmounts(amounts);
   if (!isReplaced && sum >= 0) return [];
   const names = path.map((key, depth) => (minimum.pattern[depth] === anyKey ? key : String(minimum.names[depth])));
   const min = leastAllowed(path, document, minimum);

@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { minus } from '../../common/amounts.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { LongNumber } from '../../replica/values/long-number.ts';
 import { memberOfKey } from '../../replica/values/sets.ts';
@@ -87,7 +88,7 @@ const writeOf = (path: Path, value: unknown): Operation =>
 /** A value from before the field was a counter may be no number, and is then replaced. */
 const countOf = (path: Path, before: unknown, after: unknown): Operation =>
   isNumber(before)
-    ? { method: 'increment', path: formatKeypath(path), value: Number(after) - Number(before) }
+    ? { method: 'increment', path: formatKeypath(path), value: minus(Number(after), Number(before)) }
     : writeOf(path, after);
 
 function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Difference {

@@ -80,8 +80,8 @@ describe('definitions', () => {
     expect(definitions.indexes).toEqual([
       { collection: 'people', fields: [{ kind: 'value', path: ['name'] }] },
       { collection: 'people', fields: [{ kind: 'value', path: ['address', 'city'] }] },
-      { collection: 'people', fields: [{ kind: 'value', path: ['address', 'geo', 'latitude'] }] },
-      { collection: 'people', fields: [{ kind: 'value', path: ['visits'] }] },
+      { collection: 'people', fields: [{ kind: 'value', path: ['address', 'geo', 'latitude'] }], hasCounts: true },
+      { collection: 'people', fields: [{ kind: 'value', path: ['visits'] }], hasCounts: true },
     ]);
   });
 

@@ -1,4 +1,5 @@
 /** A document that a merge has left for somebody to settle, and the writes that settle it. */
+import { minus } from '../../../common/amounts.ts';
 import type { Json } from '../../../definitions/shown-types.ts';
 import { formatKeypath, isWithin, type Path, parseKeypath } from '../../../replica/values/keypath.ts';
 import { isEqual, isMap, type JsonMap, valueAt } from '../document/edits/json.ts';
@@ -66,7 +67,7 @@ export function choosingCreator({ value, conflicts, fieldTypes }: Unsettled, cre
     const count = counters.has(path) ? valueAt(shown, keys) : undefined;
     if (wanted === undefined) operations.push({ remove: { path } });
     else if (typeof count !== 'number' || typeof wanted !== 'number') operations.push({ set: { path, value: wanted } });
-    else operations.push({ keep: { path, type: 'COUNTER' } }, { increment: { path, by: wanted - count } });
+    else operations.push({ keep: { path, type: 'COUNTER' } }, { increment: { path, by: minus(wanted, count) } });
     written.push(keys);
   };
   const isWritten = (keys: Path) => written.some((above) => isWithin(keys, above));

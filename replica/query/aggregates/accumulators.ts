@@ -1,7 +1,9 @@
 /** Accumulators: each takes the values of one computation over a group of documents, and gives back its result. */
+
 import { compareDecimals, isDecimal } from '../../values/decimal.ts';
 import { compareValues, type Value } from '../../values/value.ts';
 import { CountedList } from '../structures/counted-list.ts';
+import { CountSum } from './count-sum.ts';
 import { DecimalSum } from './decimal-sum.ts';
 import { ExactSum } from './exact-sum.ts';
 
@@ -47,9 +49,13 @@ const decimals: Numbers<string | number | bigint> = {
   newSum: () => new DecimalSum(),
 };
 
+const counts: Numbers<number | bigint> = { ...plainNumbers, newSum: () => new CountSum() };
+
+/** `decimals` are texts and integers, and so are their results. `counts` are floats that add up as decimals do. */
+export type NumberKind = 'floats' | 'decimals' | 'counts';
+
 export interface AccumulatorOptions {
-  /** Whether the numbers are decimals, which are texts, and integers. The results are decimals then. */
-  readonly isDecimal: boolean;
+  readonly numbers: NumberKind;
   /** Given if values will be removed. The least and the greatest value then take memory for all of them. */
   readonly retained: Retained | undefined;
 }
@@ -64,9 +70,9 @@ const bytesOf = (value: number | bigint | string): number =>
   typeof value === 'number' ? 16 : 32 + String(value).length;
 
 export const accumulatorOf = (kind: ComputationKind, options: AccumulatorOptions): Accumulator =>
-  options.isDecimal
+  options.numbers === 'decimals'
     ? accumulatorOfNumbers(kind, decimals, options.retained)
-    : accumulatorOfNumbers(kind, plainNumbers, options.retained);
+    : accumulatorOfNumbers(kind, options.numbers === 'counts' ? counts : plainNumbers, options.retained);
 
 function accumulatorOfNumbers<Numeric extends string | number | bigint>(
   kind: ComputationKind,

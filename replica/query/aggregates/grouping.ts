@@ -13,15 +13,21 @@ import { AttachmentToken, CollatedText, compareValues, isValueObject, type Value
 import { type FieldReader, fieldReader, formAt, valueReader, withoutForm } from '../filters/fields.ts';
 import { isMembersPath } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { type Accumulator, accumulatorOf, type ComputationKind, type Retained } from './accumulators.ts';
+import {
+  type Accumulator,
+  accumulatorOf,
+  type ComputationKind,
+  type NumberKind,
+  type Retained,
+} from './accumulators.ts';
 import { compilePeriod, type Period } from './periods.ts';
 
 export interface Computation {
   readonly kind: ComputationKind;
   /** `sum`, `avg`, `min` and `max` leave out values that are not numbers. */
   readonly path: Path;
-  /** Whether the numbers there are decimals, which are texts, and integers. */
-  readonly isDecimal?: boolean;
+  /** Without it, `floats`. */
+  readonly numbers?: NumberKind;
 }
 
 export interface GroupingDefinition {
@@ -121,9 +127,9 @@ export class Grouping {
     this.#ranks = readers(fieldReader);
     this.#keys = groupBy.some((path, place) => formAt(path) && !periods[place]) ? readers(valueReader) : undefined;
     this.#several = groupBy.findIndex(isByMembers);
-    this.#computations = compute.map(({ kind, path, isDecimal = false }) => ({
+    this.#computations = compute.map(({ kind, path, numbers = 'floats' }) => ({
       read: valueReader(path),
-      begin: () => accumulatorOf(kind, { isDecimal, retained }),
+      begin: () => accumulatorOf(kind, { numbers, retained }),
     }));
   }
 

@@ -19,6 +19,8 @@ import type { IndexEntry, IndexedPath } from './sorted-index.ts';
 export interface IndexDefinition {
   readonly collection: string;
   readonly fields: readonly IndexField[];
+  /** Whether documents may store a counter with a fraction in one of the fields. */
+  readonly hasCounts?: boolean;
 }
 
 /** How options ask for an index. A keypath stands for one field of the kind `value`. */
@@ -46,12 +48,14 @@ export class IndexShape {
   readonly text: string;
   /** The place of the field that may have several keys. */
   readonly several: number | undefined;
+  readonly hasCounts: boolean;
   readonly #readers: readonly KeyReader[];
 
-  constructor(fields: readonly IndexField[]) {
+  constructor(fields: readonly IndexField[], hasCounts = false) {
     const several = fields.flatMap(({ kind }, place) => (kind === 'value' ? [] : place));
     invariant(fields.length > 0 && several.length <= 1, 'an index has fields, and at most one with several keys');
     this.fields = fields;
+    this.hasCounts = hasCounts;
     this.path = nameOf(fields);
     this.text = textOfName(this.path);
     this.several = several[0];
@@ -101,7 +105,7 @@ export class IndexShape {
 export const shapeOfPath = (path: Path): IndexShape => new IndexShape([{ kind: 'value', path }]);
 
 export const shapeOfOption = (option: IndexOption): IndexShape =>
-  'fields' in option ? new IndexShape(option.fields) : shapeOfPath(option.path);
+  'fields' in option ? new IndexShape(option.fields, option.hasCounts) : shapeOfPath(option.path);
 
 export const idShape = /* @__PURE__ */ shapeOfPath(idPath);
 

@@ -2,6 +2,7 @@
  * S38. Merges a spoke's copy of a document into the hub's, as operations. Entries keep their times, so they win and
  * lose as they did, and a second copy adds nothing that the first one has brought.
  */
+import { sumOfAmounts } from '../../../common/amounts.ts';
 import { isDerived } from '../../crdt/backfill.ts';
 import { type Cell, type Counter, raiseFloors } from '../../crdt/counter.ts';
 import type { DotName, WireOperation } from '../../crdt/delta.ts';
@@ -13,7 +14,7 @@ import { distinctDots, isAmong, naming } from '../../crdt/observed.ts';
 import type { Stamp } from '../../crdt/stamp.ts';
 import type { Totals } from '../../crdt/totals.ts';
 import type { Origin, Time } from '../../crdt/version.ts';
-import { hasReached, sumOf } from '../../crdt/voided.ts';
+import { amountIn, hasReached } from '../../crdt/voided.ts';
 import { sha1 } from '../../log/sealed.ts';
 import type { Path } from '../../values/keypath.ts';
 import { copiedIn, hasDot, movedIn, rewrittenIn, surplusOf } from '../migrated-entries.ts';
@@ -151,8 +152,8 @@ const cellIn = (counter: Counter | undefined, { origin, birth }: CellName): Cell
 const floorOf = ({ upFloor, downFloor }: Cell): Totals => ({ up: upFloor, down: downFloor });
 
 const countedIn = ({ up, down, upFloor, downFloor, voided }: Cell): Totals => ({
-  up: up - upFloor - sumOf(voided?.up ?? []),
-  down: down - downFloor - sumOf(voided?.down ?? []),
+  up: sumOfAmounts([up, -upFloor, -amountIn(voided?.up ?? [])]),
+  down: sumOfAmounts([down, -downFloor, -amountIn(voided?.down ?? [])]),
 });
 
 /** The birth of the cells that stand in for a lost cell, whichever origin writes them. */
@@ -166,8 +167,10 @@ function* lostIncrements(copy: Counter, held: Counter | undefined, histories: Hi
     const birth = standInBirth(cell);
     const remaining = raiseFloors(same ? [same] : [], cell.origin, cell.birth, floorOf(cell));
     const present = [...remaining, ...(held?.cells ?? []).filter((other) => other.birth === birth)].map(countedIn);
-    const before = { up: 0, down: 0 };
-    for (const { up, down } of present) Object.assign(before, { up: before.up + up, down: before.down + down });
+    const before = {
+      up: sumOfAmounts(present.map(({ up }) => up)),
+      down: sumOfAmounts(present.map(({ down }) => down)),
+    };
     const counted = countedIn(cell);
     if (hasReached(before, counted)) continue;
     const after = { up: Math.max(before.up, counted.up), down: Math.max(before.down, counted.down) };

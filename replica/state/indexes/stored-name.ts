@@ -19,7 +19,12 @@ const ownMark = '\u0000read';
 export const releasedMarkIn = (name: Path): string | undefined =>
   Object.values(releasedMarks).find((mark) => mark === name.at(-2));
 
-export function storedName({ fields, path }: IndexShape, implied: readonly ImpliedField[], mark = ownMark): Path {
+/** Up to release 0.4.0, the key of a counter was a sum of floats. A write could not find such an entry to delete it. */
+const decimalMark = '\u0000decimal counts';
+
+export function storedName(shape: IndexShape, implied: readonly ImpliedField[], mark = ownMark): Path {
+  const { fields, hasCounts } = shape;
+  const path = hasCounts ? [...shape.path, decimalMark] : shape.path;
   const read = fields.flatMap((field) => impliedIn(field, implied));
   if (read.length === 0) return path;
   return [...path, mark, sha256Hex(JSON.stringify(read.map(jsonOf))).slice(0, 16)];

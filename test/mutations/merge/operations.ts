@@ -146,8 +146,8 @@ export const ofOperations: readonly Mutation[] = [
     {
       rule: 'M12',
       what: 'a counter becomes infinite',
-      find: 'return Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE);',
-      replacement: 'return value;',
+      find: 'Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE);',
+      replacement: 'value;',
     },
     {
       rule: 'M12',
@@ -155,11 +155,13 @@ export const ofOperations: readonly Mutation[] = [
       find: 'bases[0]?.value',
       replacement: 'bases.at(-1)?.value',
     },
+  ]),
+  ...inFile('replica/crdt/counting.ts', [
     {
       rule: 'M21',
       what: 'an origin increments its oldest cell',
-      find: 'return cells.findLast((cell) => cell.origin === origin);',
-      replacement: 'return cells.find((cell) => cell.origin === origin);',
+      find: 'admitting.findLast((one) => holdsExactly',
+      replacement: 'admitting.find((one) => holdsExactly',
     },
   ]),
   ...inFile('replica/crdt/tree.ts', [

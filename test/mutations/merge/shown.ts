@@ -130,8 +130,8 @@ export const ofShown: readonly Mutation[] = [
     {
       rule: 'M21',
       what: 'every increment creates a cell, with the totals of the previous one',
-      find: 'const birth = own?.birth ?? this.writer.number;',
-      replacement: 'const birth = this.writer.number;',
+      find: 'birth: count.birth,',
+      replacement: 'birth: number,',
     },
   ]),
   ...inFile('replica/crdt/write-checks.ts', [

@@ -2,7 +2,9 @@
  * The result of concurrent writes, by the rules of docs/internals/data-model.md. `and` merges writes that had not
  * seen each other.
  */
+
 import { describe, expect, it } from 'vitest';
+import { emptyCounter, floatValue } from '../../../replica/crdt/counter.ts';
 import type { Floor, WireOperation } from '../../../replica/crdt/delta.ts';
 import {
   applyOperations,
@@ -197,19 +199,22 @@ describe('the shown value', () => {
     expect(bob.and(dan, cyd).json).toMatchObject({ wheels: 6 });
   });
 
-  it('M12: of a counter is the latest base plus all cells, summed in a fixed order', () => {
+  it('M12: of a counter is the latest base plus all cells, and the log sums their floats in a fixed order', () => {
     const amounts = [0.1, 0.2, 0.3];
     const people = amounts.map((by, index) => car.by(`P${index}`, 20, (pen) => pen.increment('km', by)));
     const [first, second, third] = people;
     if (!first || !second || !third) throw new Error('three people count');
-    expect(first.and(second, third).json).toMatchObject({ km: 0.1 + 0.2 + 0.3 });
-    expect(third.and(second, first).json).toMatchObject({ km: 0.1 + 0.2 + 0.3 });
+    for (const { json, state } of [first.and(second, third), third.and(second, first)]) {
+      expect(json).toMatchObject({ km: 0.6 });
+      expect(floatValue(state?.root.map?.get('km')?.counter ?? emptyCounter)).toBe(0.1 + 0.2 + 0.3);
+    }
     expect(0.3 + 0.2 + 0.1).not.toBe(0.1 + 0.2 + 0.3);
   });
 
   it('M12: of a counter stays finite', () => {
-    const ann = car.by('Ann', 20, (pen) => pen.increment('km', Number.MAX_VALUE));
-    const bob = car.by('Bob', 20, (pen) => pen.increment('km', Number.MAX_VALUE));
+    const increment = { kind: 'increment', path: ['km'], by: Number.MAX_VALUE } as const;
+    const ann = car.by('Ann', 20, (pen) => pen.draft.redo(increment));
+    const bob = car.by('Bob', 20, (pen) => pen.draft.redo(increment));
     expect(ann.and(bob).json).toMatchObject({ km: Number.MAX_VALUE });
   });
 

@@ -231,9 +231,9 @@ describe('fields', () => {
     expect(() => becomes(car, (pen) => pen.increment('km', by))).toThrow(BadUserInputError);
   });
 
-  it('M21: cannot be incremented beyond the finite numbers', () => {
-    const much = car.by('Bob', 20, (pen) => pen.increment('km', Number.MAX_VALUE));
-    expect(() => much.by('Bob', 30, (pen) => pen.increment('km', Number.MAX_VALUE))).toThrow(BadUserInputError);
+  it('M21: cannot be incremented beyond the safe integers', () => {
+    const much = car.by('Bob', 20, (pen) => pen.increment('km', 2 ** 52));
+    expect(() => much.by('Bob', 30, (pen) => pen.increment('km', 2 ** 52))).toThrow(BadUserInputError);
   });
 
   it('M22: with the name _id cannot be written', () => {

@@ -16,7 +16,7 @@ export const groupings: fc.Arbitrary<GroupingDefinition> = fc.record({
     fc.record({
       kind: fc.constantFrom('sum', 'avg', 'min', 'max', 'countValues'),
       path: paths,
-      isDecimal: fc.boolean(),
+      numbers: fc.constantFrom('floats', 'decimals', 'counts'),
     }),
     { maxLength: 4 },
   ),

@@ -48,6 +48,16 @@ it('S80: the hub appoints the spoke whose scope fixes the documents', async () =
   expect(data).toHaveProperty('replica.deciders.length', 2);
 });
 
+it('grants other sites decimal amounts down to exactly the minimum', async () => {
+  await stock('decimal', 0.3);
+
+  const outcomes = await Promise.all([hub, office, east].map((site) => write(site, add('decimal', -0.1))));
+
+  await settled();
+  expect([...outcomes, await write(office, add('decimal', -0.1))]).toEqual(['ok', 'ok', 'ok', 'PRECONDITION_FAILED']);
+  expect(await everywhere('decimal')).toEqual([0, 0, 0]);
+});
+
 it('S80: a cut-off spoke sells its stock, while other sites refuse a decrement for now and take an increment', async () => {
   await stock('cut', 5);
   {

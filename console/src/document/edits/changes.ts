@@ -1,4 +1,5 @@
 /** Turns an edit into the smallest writes that make it, each by the operation that merges with the writes of others. */
+import { minus, plus } from '../../../../common/amounts.ts';
 import type { Json } from '../../../../definitions/shown-types.ts';
 import { formatKeypath, type Path } from '../../../../replica/values/keypath.ts';
 import type { Member } from '../../../../replica/values/sets.ts';
@@ -33,15 +34,6 @@ export function isCounter({ value, types }: Stored, path: Path, field: Field): b
   return field?.kind === 'counter' && typeof (valueAt(value, path) ?? 0) === 'number';
 }
 
-/** The shortest number that leads from one to the other: 0.2 from 0.1 to 0.1 + 0.2, and not 0.20000000000000004. */
-export function stepBetween(from: number, to: number): number {
-  for (let digits = 1; digits < 17; digits++) {
-    const step = Number((to - from).toPrecision(digits));
-    if (from + step === to) return step;
-  }
-  return to - from;
-}
-
 export function changesOf(stored: Stored, draft: JsonMap, root: Field): readonly Change[] {
   function within(before: JsonMap, after: JsonMap, path: Path, field: Field): readonly Change[] {
     const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
@@ -55,7 +47,7 @@ export function changesOf(stored: Stored, draft: JsonMap, root: Field): readonly
     if (after === undefined) return [{ kind: 'remove', path }];
     const set = [{ kind: 'set', path, value: after }] as const;
     if (typeof after === 'number' && isCounter(stored, path, field))
-      return [{ kind: 'increment', path, by: stepBetween(Number(before ?? 0), after) }];
+      return [{ kind: 'increment', path, by: minus(after, Number(before ?? 0)) }];
     if (field?.kind === 'setOf') return memberChanges(before, after, path) ?? set;
     const hasKeys = isFree(field) || field?.kind === 'map' || field?.kind === 'mapOf';
     if (!isMap(after) || !hasKeys) return set;
@@ -97,7 +89,7 @@ export function applied(document: JsonMap, change: Change): JsonMap {
     case 'remove':
       return written(undefined);
     case 'increment':
-      return written((typeof former === 'number' ? former : 0) + change.by);
+      return written(plus(typeof former === 'number' ? former : 0, change.by));
     case 'add':
       return written([...members, ...without(change.value, members)]);
     case 'discard':

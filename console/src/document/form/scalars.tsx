@@ -3,10 +3,10 @@
 import { ActionIcon, Group, NativeSelect, SegmentedControl, Text, Textarea, TextInput } from '@mantine/core';
 import { CalendarDays, Minus, Plus } from 'lucide-react';
 import { type ChangeEvent, useRef } from 'react';
+import { minus } from '../../../../common/amounts.ts';
 import type { Json } from '../../../../definitions/shown-types.ts';
 import { JsonEditor } from '../../components/json.tsx';
 import { Time } from '../../components/time.tsx';
-import { stepBetween } from '../edits/changes.ts';
 import { parseJson } from '../edits/editable.ts';
 import { digitsOf, integerOf, marked, valueAt } from '../edits/json.ts';
 import { editedText, withPlainLineEnds } from '../edits/line-ends.ts';
@@ -70,7 +70,7 @@ export function NumberInput(props: InputProps) {
 export function CounterInput({ path, value, label, control, mayBeAbsent, write }: InputProps) {
   const stored = valueAt(useForm().editing.edit.base.value, path);
   const base = typeof stored === 'number' ? stored : 0;
-  const step = typeof value === 'number' ? stepBetween(base, value) : 0;
+  const step = typeof value === 'number' ? minus(value, base) : 0;
   // A new key of a mapOf stays while its amount is 0.
   const add = (amount: Json | undefined) =>
     write(amount === 0 && (mayBeAbsent || stored !== undefined) ? stored : base + Number(amount));

@@ -10,7 +10,7 @@ const definition: GroupingDefinition = {
   groupBy: [['kind']],
   compute: [
     ...kinds.map((kind) => ({ kind, path: ['n'] })),
-    ...kinds.map((kind) => ({ kind, path: ['price'], isDecimal: true })),
+    ...kinds.map((kind) => ({ kind, path: ['price'], numbers: 'decimals' as const })),
   ],
 };
 
