@@ -37,8 +37,8 @@ import { firstRunOf, RequestTransaction, runAgain } from './requests.ts';
 import type { SiteOrder } from './site-order.ts';
 import { type WritingSite, writesOf } from './site-writes.ts';
 
-/** Between two looks at an index that a commit waits for. */
-const indexPollMilliseconds = 50;
+/** Between two attempts of a commit that waits for an index, or whose runs are outdated again and again. */
+const pollMilliseconds = 50;
 
 export interface TransactionsOptions extends WritingSite {
   readonly state: ReplicaState;
@@ -138,7 +138,10 @@ export class Transactions {
     let attempt: Attempt;
     try {
       if (guard && !commit.hasRun) commit.conditions = yield* this.#paced(transaction.view, guard.announce());
-      while (attempt === undefined) attempt = yield* this.#tryToPrepare(commit);
+      for (let left = transactionLimits.runsInLine; attempt === undefined && left > 0; left--)
+        attempt = yield* this.#tryToPrepare(commit);
+      // Other commits get their turn, and this one goes on only until its time is up.
+      attempt ??= pause(this.#options.timers, pollMilliseconds);
     } catch (error) {
       transaction.close();
       // The same request may have counted at another replica meanwhile, and be the reason why this run failed.
@@ -225,7 +228,7 @@ export class Transactions {
     if (index && this.#logged.hurry(index)) {
       // This starts the build at once. The commit has its own time limit, and cannot scan after that of the readers.
       void state.durable.lateIndexes?.builds.hurry(index);
-      return pause(timers, indexPollMilliseconds);
+      return pause(timers, pollMilliseconds);
     }
     commit.unbuilt = undefined;
     return undefined;

@@ -283,7 +283,8 @@ export class WebSocketOutlet implements Outlet, Line {
 }
 
 function shortened(reason: string): string {
-  let shown = reason;
+  // One more character than fits, so that the loop is short and adds the ellipsis.
+  let shown = reason.slice(0, reasonBytes + 1);
   while (Buffer.byteLength(shown) > reasonBytes) shown = `${shown.slice(0, -2)}…`;
   return shown;
 }
