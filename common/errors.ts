@@ -179,7 +179,7 @@ export class PayloadTooLargeError extends TidelineError {
     size: number | undefined,
     maximum: number,
     remedy = 'send less at once',
-    unit: 'bytes' | 'documents' = 'bytes',
+    unit: 'bytes' | 'documents' | 'objects' = 'bytes',
   ) {
     super(
       `${what}${size === undefined ? '' : ` has ${size} ${unit} and`} may have at most ${maximum} ${unit}: ${remedy}`,

@@ -1,4 +1,5 @@
 /** An operation's turns. A small one needs only one; one that reads many documents, in any fields, yields to others. */
+import { operationLimits } from '../common/limits/operations.ts';
 import { each, type MaybePromise, type Meter, type Steps, type Turns } from '../replica/environment/turns.ts';
 import type { Profile } from './profile.ts';
 
@@ -10,6 +11,10 @@ const smallCost = 256;
 const itemsAtOnce = 16;
 
 const ignore = () => {};
+
+interface ListMemory {
+  retainUntil(ended: Promise<void>, bytes: number): void;
+}
 
 export class OperationTurns {
   /** Undefined for events of subscriptions, except the first of one that is explained. */
@@ -62,10 +67,10 @@ export class OperationTurns {
   }
 
   /** The items of a list, to be completed one after the other. Returns a promise only if the list has to wait (L70). */
-  list<Item>(items: readonly Item[]): MaybePromise<readonly Item[] | PacedList<Item>> {
+  list<Item>(items: readonly Item[], memory?: ListMemory): MaybePromise<readonly Item[] | PacedList<Item>> {
     this.#cost += items.length;
     if (this.#cost <= smallCost) return items;
-    const list = new PacedList(items, this.#turns, this.#meter);
+    const list = new PacedList(items, this.#turns, this.#meter, memory);
     const admitted = admissionOf(items, this.#turns);
     return admitted ? admitted.then(() => list) : list;
   }
@@ -83,8 +88,10 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
   readonly #items: readonly Item[];
   readonly #turns: Turns;
   readonly #meter: Meter | undefined;
+  readonly #memory: ListMemory | undefined;
 
-  constructor(items: readonly Item[], turns: Turns, meter: Meter | undefined) {
+  constructor(items: readonly Item[], turns: Turns, meter: Meter | undefined, memory?: ListMemory) {
+    this.#memory = memory;
     this.#items = items;
     this.#turns = turns;
     // The long lists of other clients wait for this one (L70), so it must not wait for its client's time.
@@ -111,12 +118,16 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
     };
     /** Undefined for the items of the present turn. */
     let turn: Promise<void> | undefined;
+    let promised = 0;
     for (const [index, item] of this.#items.entries()) {
       if (turn === undefined) turn = this.#turns.isOver ? later() : undefined;
       else if (index % itemsAtOnce === 0) turn = turn.then(() => (this.#turns.isOver ? later() : undefined));
+      if (turn !== undefined) promised += 1;
       yield turn === undefined ? item : turn.then(() => item);
     }
-    if (turn !== undefined) this.#countUntil(turn);
+    if (turn === undefined) return;
+    this.#countUntil(turn);
+    this.#memory?.retainUntil(turn, promised * operationLimits.promisedItemBytes);
   }
 
   #countUntil(ended: Promise<void>): void {

@@ -1,53 +1,120 @@
 /**
  * Counts what an operation keeps in memory until it is answered, as estimated for this process: an object takes
- * more than its JSON. Otherwise one operation with many aliases, or long pages of large documents, could fill the
- * memory of the server.
+ * more than its JSON. Otherwise one operation with nested lists, many aliases or long pages of large documents could
+ * fill the memory of the server, and so could several that each stay below the limit.
  */
+import { GraphQLError } from 'graphql';
 import { PayloadTooLargeError, ServerBusyError } from '../common/errors.ts';
 import { heapBytes } from '../common/heap.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import { operationLimits } from '../common/limits/operations.ts';
 import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { memoryOf } from '../replica/values/memory-costs.ts';
 import type { Value } from '../replica/values/value.ts';
-import { countFields, type Info } from './selection.ts';
 
-/** Shorter lists are not counted: together, the fields of an operation take little more than its text. */
-const countedItems = 100;
-
+const mostResultBytes = Math.min(
+  operationLimits.operationMemoryBytes,
+  Math.floor(heapBytes * operationLimits.resultHeapShare),
+);
+const mostSharedResultBytes = Math.floor(heapBytes * operationLimits.sharedResultHeapShare);
 const mostWrittenBytes = Math.floor(heapBytes * operationLimits.writtenHeapShare);
 
-/** What the operations that run side by side write. All servers of a process have one heap. */
-let sharedBytes = 0;
+/** What the operations that run side by side take. All servers of a process have one heap. */
+const shared = {
+  /** Those that are making a result, oldest first. */
+  results: new Set<RequestMemory>(),
+  resultBytes: 0,
+  writtenBytes: 0,
+};
 
 export class RequestMemory {
   #bytes = 0;
   #behindSets = 0;
   #writtenBytes = 0;
-  #isSharing = false;
+  #sharesWrites = false;
+  /** The execution and the fields that wait for a later turn. The result is in memory until the last has ended. */
+  #waiting = 0;
+  #released: PromiseWithResolvers<void> | undefined;
   /** What the result may take beyond the limit. */
   #grantedBytes = 0;
+  /** Set once the result has no more room. */
+  #stop: GraphQLError | undefined;
+
+  /** Why the whole operation has failed; undefined while its result has room. */
+  get refusal(): Error | undefined {
+    return this.#stop?.originalError;
+  }
+
+  /** Keeps a field of a refused result from doing its work. */
+  checkRoom(): void {
+    if (this.#stop) throw this.#stop;
+  }
 
   /**
    * Merges and the first release have left documents above the limits. Their owner must read them to split them, so a
    * result has room for one of them besides.
-   * @param document the one that the bytes show @throws {PayloadTooLargeError}
+   * @param document the one that the bytes show @throws {PayloadTooLargeError} @throws {ServerBusyError}
    */
   retain(bytes: number, document?: StoredDocument): void {
-    this.#bytes += bytes;
+    if (this.#stop) return;
+    this.#add(bytes);
     if (document && this.#bytes > documentLimits.documentMemoryBytes) {
       const { memoryBytes } = sizeOfDocument(document.state);
       if (memoryBytes > documentLimits.documentMemoryBytes)
         this.#grantedBytes = Math.max(this.#grantedBytes, memoryBytes);
     }
-    if (this.#bytes <= operationLimits.operationMemoryBytes + this.#grantedBytes) return;
-    const remedy = 'ask for shorter pages, for fewer fields, or in several operations';
-    throw new PayloadTooLargeError('the result, in memory,', undefined, operationLimits.operationMemoryBytes, remedy);
+    if (this.#bytes > mostResultBytes + this.#grantedBytes) {
+      const remedy = 'ask for shorter pages, for fewer fields or levels, or in several operations';
+      this.#refuse(new PayloadTooLargeError('the result, in memory,', undefined, mostResultBytes, remedy));
+    }
+    if (this.#isInTheWay) this.#refuse(new ServerBusyError());
+  }
+
+  /** The oldest operation goes on, so that large ones cannot all refuse each other. */
+  get #isInTheWay(): boolean {
+    if (shared.resultBytes <= mostSharedResultBytes || this.#bytes <= operationLimits.smallResultBytes) return false;
+    const [oldest] = shared.results;
+    return this.#waiting > 0 && oldest !== this;
+  }
+
+  /** Counts work that waits for a later turn. Meanwhile the result counts together with those of other operations. */
+  retainUntil(ended: Promise<unknown>, bytes = 0): void {
+    this.#add(bytes);
+    if (this.#waiting++ === 0) {
+      shared.results.add(this);
+      shared.resultBytes += this.#bytes;
+    }
+    const release = () => {
+      this.#add(-bytes);
+      if (--this.#waiting > 0) return;
+      shared.results.delete(this);
+      shared.resultBytes -= this.#bytes;
+      this.#released?.resolve();
+    };
+    ended.then(release, release);
+  }
+
+  /** Resolves once nothing waits; undefined if that is so now. Fields may go on after an error has ended the execution. */
+  released(): Promise<void> | undefined {
+    if (this.#waiting === 0) return undefined;
+    this.#released = Promise.withResolvers();
+    return this.#released.promise;
+  }
+
+  #add(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#waiting > 0) shared.resultBytes += bytes;
+  }
+
+  #refuse(error: Error): never {
+    // graphql-js makes no copy of an error that has a path, and a million fields may be under way.
+    this.#stop = new GraphQLError(error.message, { path: [], originalError: error });
+    throw error;
   }
 
   /** @throws {PayloadTooLargeError} */
   retainValue(value: Value, document?: StoredDocument): void {
+    this.checkRoom();
     const tally = new Tally();
     tally.addValue(value);
     this.retain(tally.memoryBytes, document);
@@ -56,45 +123,45 @@ export class RequestMemory {
   /** Counts a write before it is made. @throws {PayloadTooLargeError} @throws {ServerBusyError} */
   retainWritten(bytes: number): void {
     this.#writtenBytes += bytes;
-    if (this.#isSharing) sharedBytes += bytes;
+    if (this.#sharesWrites) shared.writtenBytes += bytes;
     if (this.#writtenBytes > mostWrittenBytes) {
       const remedy =
         'write fewer fields, members and words at once, or give the server a larger heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES';
       throw new PayloadTooLargeError('what this operation writes, in memory,', undefined, mostWrittenBytes, remedy);
     }
-    if (!this.#isSharing || sharedBytes <= mostWrittenBytes || this.#writtenBytes <= operationLimits.smallWrittenBytes)
+    if (
+      !this.#sharesWrites ||
+      shared.writtenBytes <= mostWrittenBytes ||
+      this.#writtenBytes <= operationLimits.smallWrittenBytes
+    )
       return;
     // The other operations may run before this one has ended, and must not be refused too.
-    sharedBytes -= this.#writtenBytes;
+    shared.writtenBytes -= this.#writtenBytes;
     this.#writtenBytes = 0;
     throw new ServerBusyError();
   }
 
   /** Counts the writes together with those of other operations, until the result is disposed. */
   share(): Disposable {
-    this.#isSharing = true;
-    sharedBytes += this.#writtenBytes;
+    this.#sharesWrites = true;
+    shared.writtenBytes += this.#writtenBytes;
     return {
       [Symbol.dispose]: () => {
-        if (this.#isSharing) sharedBytes -= this.#writtenBytes;
-        this.#isSharing = false;
+        if (this.#sharesWrites) shared.writtenBytes -= this.#writtenBytes;
+        this.#sharesWrites = false;
       },
     };
   }
 
   /** Counts the documents that a set of references names, before they are read. @throws {PayloadTooLargeError} */
   retainBehindSet(documents: number): void {
+    this.checkRoom();
     this.#behindSets += documents;
     if (this.#behindSets <= operationLimits.documentsBehindSets) return;
     const [what, remedy] = [
       'what the result shows behind sets',
       'ask for their ids, for shorter pages, or for fewer levels',
     ];
-    throw new PayloadTooLargeError(what, undefined, operationLimits.documentsBehindSets, remedy, 'documents');
-  }
-
-  /** Counts the objects that a list becomes. @param info of its field @throws {PayloadTooLargeError} */
-  retainList(items: number, info: Info): void {
-    if (items >= countedItems) this.retain(items * countFields(info) * memoryOf.key);
+    this.#refuse(new PayloadTooLargeError(what, undefined, operationLimits.documentsBehindSets, remedy, 'documents'));
   }
 }

@@ -11,7 +11,6 @@ import {
   type OperationDefinitionNode,
   print,
   type SelectionNode,
-  type SelectionSetNode,
   TypeInfo,
   visit,
   visitWithTypeInfo,
@@ -21,6 +20,7 @@ import { memoized } from '../common/memoized.ts';
 import type { Definitions, FieldDefinition } from '../definitions/definitions.ts';
 import { idField, idsField, otherName, shownNames } from '../definitions/names.ts';
 import { fieldAt } from '../definitions/values.ts';
+import { memoryOf, memoryOfKey } from '../replica/values/memory-costs.ts';
 
 export type Info = Pick<GraphQLResolveInfo, 'fieldNodes' | 'fragments' | 'variableValues'>;
 
@@ -111,35 +111,42 @@ export function shownKeys(info: GraphQLResolveInfo, definitions: Definitions): R
 export const isSelected = (selected: ReadonlySet<string>, key: string, field: FieldDefinition): boolean =>
   shownNames(key, field).some(({ name }) => selected.has(name));
 
-/** The number of fields that a client selects below the field, at all levels. */
-export function countFields({ fieldNodes, fragments }: Info): number {
-  // Each fragment is counted once, because nested fragments can stand for exponentially many fields.
-  const known = new Map<string, number>();
-  const countIn = ({ selections = [] }: Partial<SelectionSetNode> = {}): number =>
-    selections.reduce((count, selection) => {
-      if (selection.kind === Kind.FIELD) return count + 1 + countIn(selection.selectionSet);
-      if (selection.kind === Kind.INLINE_FRAGMENT) return count + countIn(selection.selectionSet);
-      const name = selection.name.value;
-      const fields = known.get(name) ?? countIn(fragments[name]?.selectionSet);
-      known.set(name, fields);
-      return count + fields;
-    }, 0);
-  return fieldNodes.reduce((count, { selectionSet }) => count + countIn(selectionSet), 0);
+/** An object of the result with the selected keys, without their values. */
+export function memoryOfSelection({ fieldNodes, fragments }: Info): number {
+  let bytes: number = memoryOf.object;
+  for (const node of fieldNodes) bytes += memoryOfKeys.get(node) ?? memoryOfKeysBelow(node, fragments);
+  return bytes;
+}
+
+const memoryOfKeys = /* @__PURE__ */ new WeakMap<FieldNode, number>();
+
+/** With the fields that directives may skip, so that it holds for all variables. */
+function memoryOfKeysBelow(node: FieldNode, fragments: Info['fragments']): number {
+  const keys = new Set(fieldsBelow([node], fragments, () => false).map(({ alias, name }) => (alias ?? name).value));
+  // graphql-js makes hash tables, which are half empty.
+  const bytes = [...keys].reduce((sum, key) => sum + memoryOfKey(key) + memoryOf.key, 0);
+  memoryOfKeys.set(node, bytes);
+  return bytes;
 }
 
 function fieldsAt(info: Info, path: readonly string[]): readonly FieldNode[] {
   let nodes: readonly FieldNode[] = info.fieldNodes;
-  for (const name of path) nodes = fieldsBelow(nodes, info).filter((node) => node.name.value === name);
-  return fieldsBelow(nodes, info);
+  const below = () => fieldsBelow(nodes, info.fragments, (selection) => isSkipped(selection, info.variableValues));
+  for (const name of path) nodes = below().filter((node) => node.name.value === name);
+  return below();
 }
 
-function fieldsBelow(nodes: readonly FieldNode[], { fragments, variableValues }: Info): readonly FieldNode[] {
+function fieldsBelow(
+  nodes: readonly FieldNode[],
+  fragments: Info['fragments'],
+  isLeftOut: (selection: SelectionNode) => boolean,
+): readonly FieldNode[] {
   const fields: FieldNode[] = [];
   // A set, as a fragment may be spread many times.
   const sets = new Set(nodes.map(({ selectionSet }) => selectionSet));
   for (const set of sets)
     for (const selection of set?.selections ?? []) {
-      if (isSkipped(selection, variableValues)) continue;
+      if (isLeftOut(selection)) continue;
       if (selection.kind === Kind.FIELD) fields.push(selection);
       else if (selection.kind === Kind.INLINE_FRAGMENT) sets.add(selection.selectionSet);
       else sets.add(fragments[selection.name.value]?.selectionSet);

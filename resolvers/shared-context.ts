@@ -47,7 +47,7 @@ export interface SharedContext {
   readonly reader: SharedReader;
   readonly attachments: Pick<Attachments, 'fileUrl'>;
   readonly turns: Pick<OperationTurns, 'run' | 'runNow'>;
-  readonly memory: Omit<RequestMemory, 'share'>;
+  readonly memory: Pick<RequestMemory, 'retain' | 'retainValue' | 'retainWritten' | 'retainBehindSet'>;
   readonly transaction?: SharedTransaction | undefined;
   readonly device?: DeviceOperation | undefined;
   readonly mustRemove?: boolean | undefined;

@@ -92,7 +92,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
         customContext(contextAt(context, info)),
         info,
       );
-      return typed(value, field.type, name, (items) => context.memory.retainList(items, info));
+      return typed(value, field.type, name);
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
     const unmasked = () => {
@@ -180,16 +180,14 @@ const isEvent = (value: unknown, { parentType, schema }: GraphQLResolveInfo): va
 /**
  * The value of a field, with documents in the form that the other resolvers know. D12. An incomplete document becomes
  * null, or leaves its list if that has no place for null.
- * @param retain is called with the length of each list
  */
-function typed(value: unknown, type: GraphQLType, name: string, retain: (items: number) => void): unknown {
-  if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name, retain));
+function typed(value: unknown, type: GraphQLType, name: string): unknown {
+  if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name));
   if (Array.isArray(value)) {
-    retain(value.length);
     const list = getNullableType(type);
     const of = isListType(list) ? list.ofType : list;
     const shown = isNonNullType(of) ? value.filter((item) => !isIncomplete(item)) : value;
-    return shown.map((item) => typed(item, of, name, retain));
+    return shown.map((item) => typed(item, of, name));
   }
   if (!(value instanceof ResolverDocument)) return value;
   const named = getNamedType(type);

@@ -9,6 +9,7 @@ import { describeFailure } from '../definitions/error-place.ts';
 import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { prepareForApps } from './app-schema.ts';
+import { boundResults } from './bounded-results.ts';
 import { type Builder, checkRegistered, createBuilder } from './builder/builder.ts';
 import { addInterface, builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
@@ -21,7 +22,6 @@ import { watchWrites } from './mutation-writes.ts';
 import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
 import type { DeclaredTypes } from './own-schema.ts';
-import { paceLists } from './paced-lists.ts';
 import { addPendingFields } from './pending-fields.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
 import { profileFields } from './profiled-fields.ts';
@@ -81,7 +81,7 @@ export function buildSchema(
   acceptUploads(schema);
   addDeviceOperations(schema);
   profileFields(schema);
-  paceLists(schema);
+  boundResults(schema);
   prepareForApps(schema, definitions);
   return schema;
 }

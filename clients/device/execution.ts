@@ -3,8 +3,10 @@
  * pays only for the documents that have changed.
  * Source: the GraphQL specification, "Value Completion" and "Handling Field Errors".
  */
+
 import { type FormattedExecutionResult, GraphQLError, type GraphQLFormattedError } from 'graphql';
-import { TidelineError } from '../../common/errors.ts';
+import { PayloadTooLargeError, TidelineError } from '../../common/errors.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { ResolverDocument } from '../../resolvers/typed/resolver-documents.ts';
@@ -27,7 +29,8 @@ interface MadeDocument {
 
 /** What a watch has made of documents. */
 export class Memory {
-  readonly documents = new Map<Fields, WeakMap<StoredDocument, MadeDocument>>();
+  /** `objects` is the number of objects in the data. */
+  readonly documents = new Map<Fields, WeakMap<StoredDocument, MadeDocument & { readonly objects: number }>>();
   /** The number of objects that all runs have made. The watch holds no more than these. */
   size = 0;
 }
@@ -76,6 +79,8 @@ export class Execution {
   readonly #reader: LocalReader;
   readonly #memory: Memory | undefined;
   #within: TypedDocument | undefined;
+  /** The objects of the result so far. One that is in several places counts for each, as a copy of it would. */
+  #objects = 0;
 
   constructor(reader: LocalReader, memory?: Memory) {
     this.#reader = reader;
@@ -108,6 +113,7 @@ export class Execution {
   /** Null if a required field has failed. */
   protected object(fields: Fields, parent: unknown): Data | null {
     const data: Data = {};
+    this.#count(1);
     if (this.#memory) this.#memory.size += 1;
     for (const field of fields) {
       this.path.push(field.key);
@@ -119,13 +125,21 @@ export class Execution {
     return data;
   }
 
+  /** Nested lists multiply, so a few rows can stand for more objects than any device holds. */
+  #count(objects: number): void {
+    this.#objects += objects;
+    if (this.#objects <= syncLimits.resultObjects) return;
+    const remedy = 'ask for shorter pages, or for fewer levels';
+    throw new PayloadTooLargeError('the result', undefined, syncLimits.resultObjects, remedy, 'objects');
+  }
+
   /** Undefined for a hole. */
   protected field(field: PlannedField, parent: unknown): unknown {
     try {
       return this.#complete(field.shape, field.resolve(parent, field.args, this.#reader.context, field.info));
     } catch (error) {
       if (this.holes && error instanceof NotSyncedError) return this.missed(field, parent, error);
-      if (!isRefusal(error)) throw error;
+      if (!isRefusal(error) || this.#objects > syncLimits.resultObjects) throw error;
       this.errors.push(errorAt(error, field, [...this.path]));
       return null;
     }
@@ -198,6 +212,7 @@ export class Execution {
     const [known, outer] = [made.get(typed.document), this.#reader.reads];
     if (known && (known.reads ?? outer).round === outer.round) {
       if (known.reads) outer.parts.push(known.reads);
+      this.#count(known.objects);
       return known.data;
     }
     const reads = new Reads(outer.round);
@@ -205,11 +220,16 @@ export class Execution {
     const shortages = this.#reader.shortages?.length;
     this.#reader.reads = reads;
     const holes = this.holes?.length;
+    const objectsBefore = this.#objects;
     try {
       const data = this.object(fields, typed);
       const isWhole = this.errors.length === length && this.#reader.shortages?.length === shortages;
       if (isWhole && this.holes?.length === holes)
-        made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
+        made.set(typed.document, {
+          data,
+          reads: reads.isEmpty ? undefined : reads,
+          objects: this.#objects - objectsBefore,
+        });
       return data;
     } finally {
       this.#reader.reads = outer;

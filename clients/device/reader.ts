@@ -34,13 +34,12 @@ export interface Ground {
 
 const turns = { run: atOnce, runNow: atOnce };
 const uncounted = (): void => {};
-/** The limits of memory protect a server from its clients. */
+/** These limits protect a server from its clients. An execution counts its objects itself. */
 const memory = {
   retain: uncounted,
   retainValue: uncounted,
   retainWritten: uncounted,
   retainBehindSet: uncounted,
-  retainList: uncounted,
 };
 
 const firstRow: PageCut = { first: 1, last: undefined, after: undefined, before: undefined, offset: 0 };

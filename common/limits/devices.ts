@@ -2,6 +2,8 @@ import { kibibyte, mebibyte } from './units.ts';
 
 /** The limits of what a device syncs and queues. */
 export const syncLimits = {
+  /** The objects in one result of a device: about what a server has room for. */
+  resultObjects: 1_000_000,
   /** Of one device. Each lengthens the token of each event. */
   scopes: 100,
   /** Of one device, which holds them all in memory. */

@@ -7,6 +7,17 @@ export const operationLimits = {
    * Requests that need more at once would take the memory of all others.
    */
   operationMemoryBytes: 256 * mebibyte,
+  /** In a small heap, one result may take only this share of it. */
+  resultHeapShare: 1 / 4,
+  /** The share of results that are made side by side. The oldest, and one of `smallResultBytes`, always has room. */
+  sharedResultHeapShare: 1 / 4,
+  smallResultBytes: mebibyte,
+  /** What the error of a field counts: it has a stack and a path, and is copied for the client. */
+  fieldErrorBytes: 4 * kibibyte,
+  /** What a field counts while it waits: its suspended work, and the promises of the objects above it. */
+  pendingFieldBytes: 2 * kibibyte,
+  /** The same for an item of a list, for which graphql-js makes several promises. */
+  promisedItemBytes: kibibyte,
   /** The share of the heap that the writes of one operation may take, as resolvers/write-size.ts estimates them. */
   writtenHeapShare: 1 / 2,
   /** Operations that run side by side have that share together. One that writes no more than this always has room. */
@@ -21,6 +32,8 @@ export const operationLimits = {
   queryCharacters: 100 * kibibyte,
   queryDepth: 24,
   queryTokens: 20_000,
+  /** Its fields with all fragments expanded. Those outside of lists are executed in one turn. */
+  queryFields: 100_000,
   /** Nested brackets of any kind: the deepest document as a literal, far from a stack overflow in the parser. */
   queryNesting: 256,
   /** Characters of parsed queries in the cache; as syntax trees they take about a hundred times as much memory. */

@@ -8,7 +8,6 @@ import { mapped } from '../../replica/environment/turns.ts';
 import { typedDocument } from '../complete.ts';
 import { decodeGlobalId } from '../global-ids.ts';
 import type { TypedDocument } from '../nodes.ts';
-import type { Info } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
 import { isTypedInput } from './filters.ts';
 
@@ -36,14 +35,13 @@ export function entitiesOf(collections: readonly CollectionDefinition[]) {
     return { definition, id: global?.collection === definition.name ? global.id : String(key) };
   }
 
-  return (_: unknown, args: { readonly representations: readonly unknown[] }, context: SharedContext, info: Info) => {
+  return (_: unknown, args: { readonly representations: readonly unknown[] }, context: SharedContext) => {
     const { length } = args.representations;
     if (length > queryLimits.pageSize)
       throw new BadUserInputError(
         'representations',
         `may have at most ${queryLimits.pageSize} members: ask in batches`,
       );
-    context.memory.retainList(length, info);
     const find = (given: unknown, place: number): TypedDocument | undefined => {
       const { definition, id } = check(given, place);
       return isId(id) ? typedDocument(definition, context.reader.get(definition.name, id)) : undefined;

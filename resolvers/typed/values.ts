@@ -63,6 +63,7 @@ export function shownValue(
     case 'map':
       return { document, map: value };
     default:
+      if (typeof value === 'string') context.memory.retain(value.length, document);
       return value;
   }
 }

@@ -356,7 +356,7 @@ export class Execution {
   ): Promise<Result> {
     const runner = this.#runner;
     // It reads no documents, so it is answered before the replica is ready, too.
-    if (operation.isIntrospection) return await runner.execute(operation, request, { turns: runner.turnsOf(request) });
+    if (operation.isIntrospection) return await runner.execute(operation, request, runner.schemaContextOf(request));
     using view = this.#options.replica.read();
     const context = runner.contextOf(request, view);
     patience.begin(view);

@@ -129,7 +129,7 @@ export class Mutations {
     const data = operation.repetition.execute(request.variables, context, undefined);
     invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
     const indexed = patience.end();
-    if (data !== undefined && indexed === undefined)
+    if (data !== undefined && indexed === undefined && !context.memory.refusal)
       return this.#commit(transaction, { data }, operation, request, context.warnings);
     // Unlike a query, a mutation cannot start over in the same context: the failed plan has written.
     transaction.close();

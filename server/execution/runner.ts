@@ -7,7 +7,7 @@ import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { type MaybePromise, mapped, type Turns } from '../../replica/environment/turns.ts';
+import { chained, type MaybePromise, mapped, type Turns } from '../../replica/environment/turns.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Requests } from '../../replica/transaction.ts';
@@ -68,7 +68,7 @@ type RunRequest = Pick<
 > & { readonly query?: string };
 
 /** An operation that selects only the schema needs no more of a context. */
-type SchemaContext = Pick<Context, 'turns' | 'countReport'>;
+type SchemaContext = Pick<Context, 'turns' | 'memory' | 'countReport'>;
 
 /** Errors that are made public in one step: a millisecond. */
 const errorsAtOnce = 64;
@@ -111,7 +111,7 @@ export class Runner {
       definitions,
       attachments,
       reader: shown,
-      turns: this.turnsOf(request),
+      turns: this.#turnsOf(request),
       memory: new RequestMemory(),
       transaction:
         transaction &&
@@ -148,7 +148,12 @@ export class Runner {
     };
   }
 
-  turnsOf(request: RunRequest): OperationTurns {
+  /** For an operation that reads no documents. */
+  schemaContextOf(request: RunRequest): SchemaContext {
+    return { turns: this.#turnsOf(request), memory: new RequestMemory() };
+  }
+
+  #turnsOf(request: RunRequest): OperationTurns {
     return new OperationTurns(this.#options.turns, this.#options.spending?.meter(request), request.profile);
   }
 
@@ -160,8 +165,10 @@ export class Runner {
   execute(operation: Operation, request: RunRequest, context: SchemaContext, root?: unknown): MaybePromise<Result> {
     const planned = operation.repetition.execute(request.variables, context, root);
     const orWithoutPlan = (data: Result['data']) =>
-      data ? { data } : this.executeWithoutPlan(operation, request, context, root);
-    return planned instanceof Promise ? planned.then(orWithoutPlan) : orWithoutPlan(planned);
+      data && !context.memory.refusal ? { data } : this.executeWithoutPlan(operation, request, context, root);
+    if (!(planned instanceof Promise)) return orWithoutPlan(planned);
+    context.memory.retainUntil(planned);
+    return planned.then(orWithoutPlan);
   }
 
   /** Executes an operation by graphql-js, which calls no resolver twice. */
@@ -175,9 +182,16 @@ export class Runner {
     counts?.begin();
     const executed = execute(this.#argumentsOf(operation, request, context, root));
     operation.repetition.learn(executed);
-    const finish = (result: ExecutionResult) =>
-      this.#resultOf(counts && result.data ? { ...result, data: counts.addTo(result.data) } : result);
-    return executed instanceof Promise ? executed.then(finish) : finish(executed);
+    const { memory } = context;
+    const finish = (result: ExecutionResult) => {
+      const { refusal } = memory;
+      // The answer waits until the memory is free, so that the client's next request has room.
+      if (refusal) return chained(memory.released(), () => ({ ...this.failed([refusal]), data: null }));
+      return this.#resultOf(counts && result.data ? { ...result, data: counts.addTo(result.data) } : result);
+    };
+    if (!(executed instanceof Promise)) return finish(executed);
+    memory.retainUntil(executed);
+    return executed.then(finish);
   }
 
   /** Calls the resolver that opens the source of a subscription's events. */

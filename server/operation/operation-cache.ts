@@ -32,7 +32,7 @@ import { clientError, requestError } from './graphql-errors.ts';
 import { withIdentities } from './identities.ts';
 import { OperationCost } from './operation-cost.ts';
 import { Repetition } from './plans/repetition.ts';
-import { depthOf, nestingOf } from './query-limits.ts';
+import { extentOf, nestingOf } from './query-limits.ts';
 import { conditionsAtRoot } from './subscription-root.ts';
 import { withUnconvertedLiterals } from './unconverted.ts';
 
@@ -188,7 +188,7 @@ export function selects(
 
 /** Parses a document, within the limits. */
 export function parsedDocument(query: string): DocumentNode | GraphQLError {
-  const { queryCharacters, queryNesting, queryTokens, queryDepth } = operationLimits;
+  const { queryCharacters, queryNesting, queryTokens, queryDepth, queryFields } = operationLimits;
   const refuse = (problem: string) => requestError(problem, 'GRAPHQL_VALIDATION_FAILED');
   if (query.length > queryCharacters) {
     return refuse(
@@ -199,8 +199,10 @@ export function parsedDocument(query: string): DocumentNode | GraphQLError {
     const nesting = nestingOf(query);
     if (nesting > queryNesting) return refuse(`a query may nest at most ${queryNesting} brackets, not ${nesting}`);
     const document = withoutStack(() => parse(query, { maxTokens: queryTokens }));
-    const depth = depthOf(document);
-    return depth > queryDepth ? refuse(`a query may be at most ${queryDepth} fields deep, not ${depth}`) : document;
+    const { depth, fields } = extentOf(document);
+    if (depth > queryDepth) return refuse(`a query may be at most ${queryDepth} fields deep, not ${depth}`);
+    if (fields <= queryFields) return document;
+    return refuse(`a query may have at most ${queryFields} fields with its fragments expanded: spread them less often`);
   } catch (error) {
     if (!(error instanceof GraphQLError)) throw error;
     return withCode(error, 'GRAPHQL_PARSE_FAILED');

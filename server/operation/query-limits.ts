@@ -1,4 +1,4 @@
-/** Measures how deep a query is nested, before any recursive code walks it. */
+/** Measures how deep and how large a query is, before any recursive code walks it. */
 
 import { type DocumentNode, Kind, Lexer, type SelectionSetNode, Source, TokenKind } from 'graphql';
 import { fragmentsOf } from './fragments.ts';
@@ -26,34 +26,42 @@ export function nestingOf(query: string): number {
   return most;
 }
 
-/** The longest path from an operation's root to a field, with fragments expanded. */
-export function depthOf(document: DocumentNode): number {
+/** The size of a selection, with its fragments expanded. */
+export interface Extent {
+  /** The longest path to a field. */
+  readonly depth: number;
+  /** Fragments that spread others several times stand for exponentially many fields. */
+  readonly fields: number;
+}
+
+const empty: Extent = { depth: 0, fields: 0 };
+
+/** That of the deepest, and of the largest, operation. */
+export function extentOf(document: DocumentNode): Extent {
   const fragments = fragmentsOf(document);
-  // A fragment counts 0 while it is being measured: validation reports fragments that spread themselves.
-  const depthByFragment = new Map<string, number>();
-  const ofFragment = (name: string): number => {
-    const known = depthByFragment.get(name);
+  // A fragment is empty while it is being measured: validation reports fragments that spread themselves.
+  const byFragment = new Map<string, Extent>();
+  const ofFragment = (name: string): Extent => {
+    const known = byFragment.get(name);
     if (known !== undefined) return known;
-    depthByFragment.set(name, 0);
-    const selectionSet = fragments.get(name)?.selectionSet;
-    const depth = selectionSet === undefined ? 0 : ofSelections(selectionSet);
-    depthByFragment.set(name, depth);
-    return depth;
+    byFragment.set(name, empty);
+    const extent = ofSelections(fragments.get(name)?.selectionSet);
+    byFragment.set(name, extent);
+    return extent;
   };
-  const ofSelections = ({ selections }: SelectionSetNode): number => {
-    let most = 0;
-    for (const selection of selections) {
-      if (selection.kind === Kind.FRAGMENT_SPREAD) most = Math.max(most, ofFragment(selection.name.value));
-      else {
-        const below = selection.selectionSet === undefined ? 0 : ofSelections(selection.selectionSet);
-        most = Math.max(most, selection.kind === Kind.FIELD ? 1 + below : below);
-      }
+  const ofSelections = (set: SelectionSetNode | undefined): Extent => {
+    if (set === undefined) return empty;
+    let [depth, fields] = [0, 0];
+    for (const selection of set.selections) {
+      const isSpread = selection.kind === Kind.FRAGMENT_SPREAD;
+      const below = isSpread ? ofFragment(selection.name.value) : ofSelections(selection.selectionSet);
+      const own = selection.kind === Kind.FIELD ? 1 : 0;
+      depth = Math.max(depth, own + below.depth);
+      fields += own + below.fields;
     }
-    return most;
+    return { depth, fields };
   };
-  let most = 0;
-  for (const definition of document.definitions) {
-    if (definition.kind === Kind.OPERATION_DEFINITION) most = Math.max(most, ofSelections(definition.selectionSet));
-  }
-  return most;
+  return document.definitions
+    .flatMap((node) => (node.kind === Kind.OPERATION_DEFINITION ? ofSelections(node.selectionSet) : []))
+    .reduce((a, b) => ({ depth: Math.max(a.depth, b.depth), fields: Math.max(a.fields, b.fields) }), empty);
 }
