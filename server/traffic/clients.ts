@@ -1,5 +1,5 @@
 /** Names the client of a request, for limits: by its subject, or by its address if it is not signed in. */
-import { isIP, isIPv6 } from 'node:net';
+import { BlockList, isIP, isIPv6 } from 'node:net';
 import type { Principal } from '../../access/principal.ts';
 
 /** Whoever sent a request. */
@@ -21,13 +21,22 @@ export const senderOf = (principal: Principal, address: string | undefined): Sen
  * Addresses of this machine and of private networks. A proxy that TRUST_PROXY does not count usually has such an
  * address, and many users behind it.
  */
-const privateAddress =
-  /^(?:127\.|10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|169\.254\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|::1$|f[cd]|fe[89ab])/i;
+const privateNetworks = new BlockList();
+privateNetworks.addSubnet('10.0.0.0', 8);
+privateNetworks.addSubnet('100.64.0.0', 10);
+privateNetworks.addSubnet('127.0.0.0', 8);
+privateNetworks.addSubnet('169.254.0.0', 16);
+privateNetworks.addSubnet('172.16.0.0', 12);
+privateNetworks.addSubnet('192.168.0.0', 16);
+privateNetworks.addSubnet('::1', 128, 'ipv6');
+privateNetworks.addSubnet('fc00::', 7, 'ipv6');
+privateNetworks.addSubnet('fe80::', 10, 'ipv6');
 
 const unmapped = (address: string): string =>
   address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address;
 
-export const isPrivateAddress = (address: string): boolean => privateAddress.test(unmapped(address));
+export const isPrivateAddress = (address: string): boolean =>
+  privateNetworks.check(address, isIPv6(address) ? 'ipv6' : 'ipv4');
 
 /**
  * The IP address in an entry of a proxy's header. Azure and CloudFront append the client's port, which changes with

@@ -46,12 +46,15 @@ describe('a client', () => {
       '192.168.1.2',
       'fd00::1',
       'fe80::1',
+      'fe80::1%eth0',
+      '0:0:0:0:0:0:0:1',
+      '::FFFF:a00:3',
       '100.64.0.1',
       undefined,
     ];
     expect(addresses.map((address) => clientOf(anonymous, address))).toEqual(addresses.map(() => undefined));
     expect(
-      ['172.15.0.1', '172.32.0.1', '100.63.0.1', '100.128.0.1'].map((address) => clientOf(anonymous, address)),
+      ['172.15.0.1', '172.32.0.1', '100.63.0.1', '100.128.0.1', 'fd::1'].map((address) => clientOf(anonymous, address)),
     ).not.toContain(undefined);
   });
 });
