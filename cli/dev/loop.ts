@@ -73,7 +73,7 @@ export class Loop {
 
   async #renew(): Promise<void> {
     const since = performance.now();
-    const app = this.#readEnvironment();
+    const app = await this.#readEnvironment();
     const next = this.#servers.take(environmentToLoad(app, this.#pageUrl));
     // A newer save makes this load useless, and it is the only way out of code that never finishes loading.
     const loaded = await Promise.race([next.load(), this.#watcher.changed().then(() => undefined)]);
@@ -89,16 +89,16 @@ export class Loop {
       if (loaded?.kind === 'failed') this.#onFailed(loaded);
     }
     this.#watcher.checkEnvFiles();
-    this.#servers.prepareSpare(environmentToLoad(this.#readEnvironment(), this.#pageUrl));
+    this.#servers.prepareSpare(environmentToLoad(await this.#readEnvironment(), this.#pageUrl));
   }
 
   /** Also watches the files that the environment names. After a fault, it watches those of the former one. */
-  #readEnvironment(): Environment {
+  async #readEnvironment(): Promise<Environment> {
     try {
       this.#environment = appEnvironment(this.#secrets);
       return this.#environment;
     } finally {
-      this.#watcher.follow(this.#codeFiles(), envFilesIn(process.env, process.cwd()));
+      await this.#watcher.follow(this.#codeFiles(), envFilesIn(process.env, process.cwd()));
     }
   }
 

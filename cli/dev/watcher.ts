@@ -1,40 +1,44 @@
 /** Notices when a file changes that the server depends on. */
-import { existsSync, type FSWatcher, watch } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { type FSWatcher, watch } from 'chokidar';
 import { devLimits } from '../../common/limits/commands.ts';
+import { messageOf } from '../client/server.ts';
 import { textOf } from './imported-files.ts';
 import { sourceFolders } from './own-source.ts';
+import { say } from './say.ts';
 
 /** `source` is Tideline's own code. */
 type Part = 'app' | 'source';
 
+const sayError = (error: unknown): void => say(`changes of a file may go unnoticed: ${messageOf(error)}`);
+
 export class Watcher {
   readonly #changed = new Set<Part>();
   #wake = () => {};
-  #watchers: readonly FSWatcher[] = [];
+  #app: FSWatcher | undefined;
   /** `tideline dev` writes secrets into an env file itself, so only new content counts as a change there. */
   #envTexts = new Map<string, string>();
 
   constructor() {
-    for (const folder of sourceFolders) watch(folder, { recursive: true }, () => this.#note('source'));
+    watch(sourceFolders, { ignoreInitial: true })
+      .on('all', () => this.#note('source'))
+      .on('error', sayError);
   }
 
-  /** Replaces the watched files of the app. They need not exist yet. */
-  follow(codeFiles: readonly string[], envFiles: readonly string[]): void {
-    const former = this.#watchers;
-    const code = new Set(codeFiles);
+  /** Replaces the watched files of the app. They need not exist yet. Resolves once their changes are noticed. */
+  async follow(codeFiles: readonly string[], envFiles: readonly string[]): Promise<void> {
+    const former = this.#app;
     this.#envTexts = new Map(envFiles.map((path) => [path, textOf(path)]));
-    const isChange = (path: string) => code.has(path) || this.#hasNewVariables(path);
-    const folders = new Set([...codeFiles, ...envFiles].map((path) => dirname(path)));
-    // Many editors replace a file instead of writing to it, which only a watcher of its folder notices.
-    this.#watchers = [...folders].filter(existsSync).map((folder) =>
-      watch(folder, (_event, name) => {
-        if (name !== null && isChange(join(folder, name))) this.#note('app');
-        // Windows reports the removal of a watched folder as an error.
-      }).on('error', () => this.#note('app')),
-    );
-    for (const watcher of former) watcher.close();
+    // A path may be a large folder: Python's virtual environments are often called `.env`.
+    const app = watch([...codeFiles, ...envFiles], { ignoreInitial: true, depth: 0 })
+      .on('all', (_event, path) => {
+        if (codeFiles.includes(path) || this.#hasNewVariables(path)) this.#note('app');
+      })
+      .on('error', sayError);
+    this.#app = app;
+    await new Promise<void>((resolve) => app.once('ready', resolve));
+    await former?.close();
+    this.checkEnvFiles();
   }
 
   /**
