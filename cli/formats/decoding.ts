@@ -1,9 +1,6 @@
 /** Turns the bytes of a file into text. No byte is replaced: one that does not decode ends the reading. */
 import { type Notation, shown } from '../client/notation.ts';
-import { joined, latin1Of } from './bytes.ts';
-
-/** Puts U+FFFD in the place of what is not UTF-8. */
-const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
+import { latin1Of } from './bytes.ts';
 
 /** The encoding that the first bytes show, by a byte order mark or by the zeros of UTF-16. */
 export function shownEncoding(head: Uint8Array): string | undefined {
@@ -25,75 +22,77 @@ export function encodingOf(head: Uint8Array): string | undefined {
   throw new Error('the file is not text: import reads JSON, JSON Lines, CSV, TSV and .xlsx');
 }
 
+interface Decoded {
+  readonly bytes: Uint8Array | undefined;
+  /** Has U+FFFD in the place of what does not decode. */
+  readonly text: string;
+  /** A valid file may have U+FFFD too, so the text does not tell this. */
+  readonly isValid: boolean;
+}
+
+/** A strict decoder does not say where it fails, so a lenient one runs beside it. */
+async function* decoded(chunks: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<Decoded> {
+  const [lenient, strict] = [new TextDecoder(encoding), new TextDecoder(encoding, { fatal: true })];
+  const next = (bytes: Uint8Array | undefined): Decoded => {
+    const options = { stream: bytes !== undefined };
+    const text = lenient.decode(bytes, options);
+    try {
+      strict.decode(bytes, options);
+      return { bytes, text, isValid: true };
+    } catch {
+      return { bytes, text, isValid: false };
+    }
+  };
+  for await (const chunk of chunks) yield next(chunk);
+  yield next(undefined);
+}
+
+const countIn = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
+
+function aroundFirstAccent(text: string): string | undefined {
+  const at = text.search(/[^\0-\x7f]/);
+  return at === -1 ? undefined : text.slice(Math.max(0, at - 10), at + 10);
+}
+
 /**
  * Excel saves CSV in Windows-1252 in western countries, and marks it in no way. A file with much valid UTF-8 is
  * damaged, and one with whole words of other bytes has another alphabet: these stay UTF-8, and fail to decode.
+ * Why not a library: chardet guesses by the frequency of letters, and so reads a table with few accents as ISO 8859-2,
+ * even if it is valid UTF-8.
  */
 export async function guessEncoding(chunks: AsyncIterable<Uint8Array>, { warn }: Notation): Promise<string> {
+  const western = new TextDecoder('windows-1252');
   let [valid, invalid] = [0, 0];
-  let example: Uint8Array | undefined;
-  for await (const chunk of wholeCharacters(chunks)) {
-    const text = lenient.decode(chunk);
-    valid += text.match(/[^\0-\x7f\ufffd]/g)?.length ?? 0;
-    const at = text.includes('\ufffd') ? validBytesOf(chunk) : undefined;
-    if (at === undefined) continue;
+  let example: string | undefined;
+  for await (const { bytes, text, isValid } of decoded(chunks, 'utf-8')) {
+    valid += countIn(text, /[^\0-\x7f\ufffd]/g);
+    example ??= aroundFirstAccent(western.decode(bytes));
+    if (isValid) continue;
     if (/\ufffd{4}/.test(text)) return 'utf-8';
-    invalid += text.match(/\ufffd/g)?.length ?? 0;
-    example ??= chunk.subarray(Math.max(0, at - 10), at + 10);
+    invalid += countIn(text, /\ufffd/g);
   }
   if (example === undefined || valid * 10 >= invalid) return 'utf-8';
-  const read = new TextDecoder('windows-1252').decode(example, { stream: true });
-  warn?.('encoding', `the file is not UTF-8, and is read as Windows-1252: if ${shown(read)} is wrong, give --encoding`);
-  return 'windows-1252';
+  warn?.(
+    'encoding',
+    `the file is not UTF-8, and is read as Windows-1252: if ${shown(example)} is wrong, give --encoding`,
+  );
+  return western.encoding;
 }
 
 /** The text, without a byte order mark. @throws {Error} names the line that is not in this encoding */
 export async function* decode(chunks: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<string> {
-  const decoder = new TextDecoder(encoding, { fatal: true });
-  const isDefault = decoder.encoding === 'utf-8';
-  const ends = { '\n': 0, '\r': 0 };
-  const counted = (text: string): string => {
-    for (const end of ['\n', '\r'] as const) {
-      for (let at = text.indexOf(end); at !== -1; at = text.indexOf(end, at + 1)) ends[end] += 1;
-    }
-    return text;
-  };
-  const decoded = (chunk: Uint8Array | undefined): string => {
-    try {
-      // Outside of a stream, Node 20 reads Windows-1252 as ISO 8859-1.
-      return counted(decoder.decode(chunk, { stream: chunk !== undefined }));
-    } catch {
-      const isExact = isDefault || chunk === undefined;
-      if (isDefault && chunk !== undefined) counted(lenient.decode(chunk.subarray(0, validBytesOf(chunk))));
-      const place = `line ${Math.max(ends['\n'], ends['\r']) + 1}${isExact ? '' : ' or a later one'}`;
+  let [feeds, returns] = [0, 0];
+  for await (const { text, isValid } of decoded(chunks, encoding)) {
+    const [before = ''] = isValid ? [text] : text.split('\ufffd', 1);
+    feeds += countIn(before, /\n/g);
+    returns += countIn(before, /\r/g);
+    if (!isValid) {
       const remedy =
         'name the encoding with --encoding, such as windows-1252, or convert the file: iconv -f latin1 -t utf-8';
-      throw new Error(`${place} is not ${decoder.encoding.toUpperCase()}: ${remedy}`);
+      throw new Error(`line ${Math.max(feeds, returns) + 1} is not ${encoding.toUpperCase()}: ${remedy}`);
     }
-  };
-  for await (const chunk of isDefault ? wholeCharacters(chunks) : chunks) yield decoded(chunk);
-  yield decoded(undefined);
-}
-
-/** Moves the bytes of a last character of UTF-8, which may be incomplete, to the next chunk. */
-async function* wholeCharacters(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let rest: Uint8Array = new Uint8Array();
-  for await (const chunk of chunks) {
-    const bytes = joined(rest, chunk);
-    const tail = latin1Of(bytes.subarray(-3));
-    const end = bytes.length - (/[\xc0-\xff][\x80-\xbf]*$/.exec(tail)?.[0].length ?? 0);
-    rest = bytes.subarray(end);
-    yield bytes.subarray(0, end);
+    yield text;
   }
-  yield rest;
-}
-
-/** The number of bytes before the first that is not UTF-8; undefined if all are. */
-function validBytesOf(chunk: Uint8Array): number | undefined {
-  const mended = new TextEncoder().encode(lenient.decode(chunk));
-  const differs = chunk.findIndex((byte, index) => byte !== mended[index]);
-  if (differs !== -1) return differs;
-  return mended.length === chunk.length ? undefined : chunk.length;
 }
 
 export function isEncoding(name: string): boolean {

@@ -12,6 +12,25 @@ import { blockOf } from '../guide/pages.ts';
 import { collect } from './collect.ts';
 import { documentsIn, mapOf, type Options, read } from './read-content.ts';
 
+describe.each(['utf8', 'latin1'] as const)('a table in %s with a single accent', (encoding) => {
+  const rows = 'Ada\r\n'.repeat(50);
+  it.each(['Müller', 'Peña', 'Søren', 'Niccolò', 'José'])('keeps %s, wherever a chunk ends', async (name) => {
+    for (const chunkBytes of [1, 7, 1_000]) {
+      const documents = await documentsIn(Buffer.from(`name\r\n${rows}${name}`, encoding), { chunkBytes });
+      expect(documents.at(-1)).toEqual({ name });
+    }
+  });
+});
+
+it('reads a table with U+FFFD as the UTF-8 that it is', async () => {
+  expect(await documentsIn('name\nGr\uFFFDn\n')).toEqual([{ name: 'Gr\uFFFDn' }]);
+});
+
+it('names the line of a byte that is not in the given encoding', async () => {
+  const bytes = Buffer.from('name\nAda\n\x82\n', 'latin1');
+  await expect(read(bytes, { encoding: 'shift_jis' })).rejects.toThrow(/^line 3 is not SHIFT_JIS: /);
+});
+
 describe.each([
   ['with a definition', mapOf({ name: 'string', zip: 'string', price: 'float', sold: 'boolean' })],
   ['without a definition', undefined],
