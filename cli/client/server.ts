@@ -177,7 +177,7 @@ export class Server {
   }
 }
 
-/** Ends early if it is stopped. */
+/** Ends early if it is stopped. The console runs this too, so node:timers/promises is no choice. */
 function pause(milliseconds: number, stopped: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {

@@ -1,4 +1,7 @@
-/** Finds the elements of a JSON array of any size, or the members of an object, also if other objects wrap it. */
+/**
+ * Finds the elements of a JSON array of any size, or the members of an object, also if other objects wrap it.
+ * Why not a library: stream-json ends at the first damaged element, such as one with Python's NaN, and knows no lines.
+ */
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { shown } from '../client/notation.ts';
 import { HeldText, type Piece, type Splitter } from './json-sequence.ts';

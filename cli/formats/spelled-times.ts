@@ -106,6 +106,7 @@ export function instantIn(text: string, notation: Notation): string | Doubt | un
     );
   }
   if (isOffset(timeZone)) return instantFrom(`${local}${timeZone}`);
+  // The console runs this too, and Safari has Temporal only from 27.3 on.
   const onClock = Date.parse(instantFrom(`${local}Z`) ?? '');
   const zone = timeZoneNamed(timeZone);
   invariant(zone !== undefined, 'the time zone of a notation has been checked');

@@ -1,6 +1,7 @@
 /**
  * Checks the files of `node --env-file`. Node skips what it cannot read without a word, and leaves no
- * trace of some of it.
+ * trace of some of it. `parseEnv` alone would lose the first variable behind a byte order mark, and a lost key leaves
+ * the server open.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { parseArgs, parseEnv } from 'node:util';
@@ -46,5 +47,5 @@ function remedyFor(text: string): string {
   if (text.includes('\0')) return 'save the file as UTF-8, not as UTF-16';
   if (text.startsWith('\uFEFF')) return 'save the file without a byte order mark';
   if (/\r(?!\n)/.test(text)) return endLines;
-  return 'write it as NAME=value; before it, close all quotes, and remove lines of spaces and other lines without =';
+  return 'write it as NAME=value, and close all quotes before it';
 }

@@ -1,4 +1,8 @@
-/** Finds the separator and the header of a table in its first rows. */
+/**
+ * Finds the separator and the header of a table in its first rows.
+ * Why not a library: `delimiter_auto` of csv-parse throws at a quoted cell or an accent, and may take a letter or a
+ * digit for the separator.
+ */
 import { commandLimits } from '../../../common/limits/commands.ts';
 import { shown } from '../../client/notation.ts';
 import type { Reading } from '../../client/reading.ts';
