@@ -29,7 +29,13 @@ function definitionsIn(t: typeof language) {
   });
 }
 
-export async function openTracker(release: Release, version: Version, environment: Environment = {}) {
+/** A release as far as the tracker needs it. Without a client, a tab runs today's. */
+type Parts = Pick<Release, 'program' | 'language'> & Partial<Pick<Release, 'client'>>;
+
+/** For a test that needs no second version. */
+export const today: Parts = { program: presentProgram, language };
+
+export async function openTracker(release: Parts, version: Version, environment: Environment = {}) {
   const world = World.present;
   const deployments: Readonly<Record<Version, Deployment>> = {
     released: { program: release.program, collections: definitionsIn(release.language) },

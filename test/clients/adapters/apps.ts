@@ -1,5 +1,4 @@
 /** The same small app with TanStack DB and with RxDB, for stories that both adapters must pass. */
-import type * as rxDbAdapter from '../../../clients/rxdb/rxdb.ts';
 import type { TestServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
 import { Device } from './device.ts';
@@ -68,10 +67,9 @@ async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): 
 export async function openRxDb(
   server: Pick<TestServer, 'url'>,
   account: Account,
-  release?: typeof rxDbAdapter,
 ): Promise<App & { readonly browser: TestBrowser }> {
   apps += 1;
-  const browser = new TestBrowser(`app-${apps}`, 'notes', new Random(1), { accessToken: () => account.token, release });
+  const browser = new TestBrowser(`app-${apps}`, 'notes', new Random(1), { accessToken: () => account.token });
   await browser.open(server.url);
   const thrown: Report[] = [];
   const note =

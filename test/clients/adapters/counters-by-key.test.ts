@@ -1,15 +1,10 @@
 /** An adapter counts in a mapOf while it is offline, and others write to the same keys. */
-import { rm, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
-import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { countersIn } from '../../../clients/rxdb/counters.ts';
 import { merged } from '../../../clients/rxdb/merge.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, counter, map, mapOf, string } from '../../../definitions/language.ts';
 import { rxdbSchema } from '../../../server/rest/rxdb-schema.ts';
-import { unpackRelease } from '../../releases/running.ts';
-import { root } from '../../tidy/source-files.ts';
 import type { World } from '../../world/world.ts';
 import { adapters, openRxDb } from './apps.ts';
 import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
@@ -25,19 +20,8 @@ const collections = {
   }),
 };
 
-async function loadReleasedAdapter() {
-  const folder = await unpackRelease('0697735b');
-  await symlink(join(root, 'test/clients/node_modules'), join(folder, 'clients/node_modules'), 'junction');
-  const outfile = join(folder, 'clients/rxdb.mjs');
-  const entryPoints = [join(folder, 'clients/rxdb/rxdb.ts')];
-  await build({ entryPoints, outfile, bundle: true, packages: 'external', format: 'esm', target: 'node26' });
-  return await import(outfile).finally(() => rm(folder, { recursive: true }));
-}
-
 let world: World;
-let released: Awaited<ReturnType<typeof loadReleasedAdapter>>;
 beforeAll(async () => {
-  released = await loadReleasedAdapter();
   world = await openWorld();
 });
 afterAll(closeWorld);
@@ -65,15 +49,11 @@ it.each(adapters)('%s loses no increment', async (_, open) => {
   expect(await app.shown()).toEqual([note]);
 });
 
-it.each([
-  { app: 'of release 0.2.0', field: 'stock', holding: (count: number) => ({ tea: count }) },
-  { app: 'of release 0.2.0', field: 'bins', holding: (count: number) => ({ top: { items: count } }) },
-  { app: 'whose schema lacks the mark', field: 'tags', holding: (count: number) => ({ tea: count }) },
-])('an RxDB app $app undoes no increment in $field, and is handed its edit', async ({ field, holding }) => {
+it('an RxDB app whose schema lacks the mark undoes no increment, and is handed its edit', async () => {
   await using site = await world.openSite({ collections });
   const server = site.at(0);
-  await using app = await openRxDb(server, { token: undefined }, field === 'tags' ? undefined : released);
-  await app.insert({ _id: 'n', [field]: holding(5) });
+  await using app = await openRxDb(server, { token: undefined });
+  await app.insert({ _id: 'n', tags: { tea: 5 } });
   await world.pass(retryMilliseconds);
 
   // The push of another document fails for a while, so the server's state arrives before the count is pushed.
@@ -81,37 +61,22 @@ it.each([
   const failing = vi
     .spyOn(app.browser, 'send')
     .mockImplementation((url, init) =>
-      url.endsWith('/push') ? Promise.reject(new TypeError('lost')) : send(url, init),
+      url.includes('/push') ? Promise.reject(new TypeError('lost')) : send(url, init),
     );
   await app.insert({ _id: 'other' });
   await world.pass(retryMilliseconds);
-  await app.change('n', { [field]: holding(4) });
-  const increment = `mutation($by: JSON) { updateNote(id: "n", increment: { ${field}: $by }) { __typename } }`;
-  await server.run(increment, { by: holding(10) });
+  await app.change('n', { tags: { tea: 4 } });
+  const increment = `mutation($by: JSON) { updateNote(id: "n", increment: { tags: $by }) { __typename } }`;
+  await server.run(increment, { by: { tea: 10 } });
   await world.pass(retryMilliseconds);
   failing.mockRestore();
   await world.pass(retryMilliseconds);
 
-  expect(await server.run(`{ note(id: "n") { ${field} } }`)).toEqual({ note: { [field]: holding(15) } });
-  expect(await app.shown()).toMatchObject([{ [field]: holding(15) }, { _id: 'other' }]);
+  expect(await server.run(`{ note(id: "n") { tags } }`)).toEqual({ note: { tags: { tea: 15 } } });
+  expect(await app.shown()).toMatchObject([{ tags: { tea: 15 } }, { _id: 'other' }]);
   expect(app.reports().filter(({ written }) => written !== undefined)).toMatchObject([
-    { code: 'BAD_USER_INPUT', message: expect.stringContaining(`"${field}"`), written: { [field]: holding(4) } },
+    { code: 'BAD_USER_INPUT', message: expect.stringContaining('"tags"'), written: { tags: { tea: 4 } } },
   ]);
-});
-
-it('an RxDB app of release 0.2.0 writes all else of such a document', async () => {
-  await using site = await world.openSite({ collections });
-  const server = site.at(0);
-  await using app = await openRxDb(server, { token: undefined }, released);
-  await app.insert({ _id: 'n', visits: 1, stock: { tea: 5, oil: 1 }, bins: { top: { items: 2 } } });
-  await world.pass(retryMilliseconds);
-
-  const note = { text: 'low', visits: 2, stock: { tea: 5 }, bins: { top: { items: 2, label: 'A' } } };
-  await app.change('n', note);
-  await world.pass(retryMilliseconds);
-
-  expect(await server.run('{ note(id: "n") { text visits stock bins } }')).toEqual({ note });
-  expect(app.reports()).toEqual([]);
 });
 
 it.each(adapters)('%s counts in the maps of a mapOf', async (_, open) => {

@@ -14,7 +14,7 @@ import {
 import { RxDBMigrationSchemaPlugin } from 'rxdb/plugins/migration-schema';
 import type { RxReplicationState } from 'rxdb/plugins/replication';
 import { getRxStorageMemory } from 'rxdb/plugins/storage-memory';
-import * as adapter from '../../../clients/rxdb/rxdb.ts';
+import { Connection, replicateTideline } from '../../../clients/rxdb/rxdb.ts';
 import type { Random } from '../../simulation/random.ts';
 import { World } from '../../world/world.ts';
 
@@ -54,15 +54,13 @@ interface Session {
   readonly database: RxDatabase;
   readonly notes: RxCollection<Note>;
   readonly replication: RxReplicationState<unknown, unknown>;
-  readonly connection: adapter.Connection;
+  readonly connection: Connection;
   isAlive: boolean;
 }
 
 interface BrowserOptions {
   readonly accessToken?: () => Promise<string> | string | undefined;
   readonly where?: object | undefined;
-  /** The adapter of another release. */
-  readonly release?: typeof adapter | undefined;
 }
 
 let sessions = 0;
@@ -126,8 +124,7 @@ export class TestBrowser {
       },
     });
     const { notes } = collections;
-    const { where, release = adapter, ...options } = this.#options;
-    const { Connection, replicateTideline } = release;
+    const { where, ...options } = this.#options;
     const url = `${this.#line.url}/graphql`;
     const connection = new Connection({ ...options, url, fetch: (address, init) => this.send(address, init) });
     const replication = replicateTideline({

@@ -1,7 +1,7 @@
 /** An app whose shared resolvers read the claims of a cookie, some of which must stay at the server. */
 
 import { shortHash } from '../../../access/text.ts';
-import * as presentLanguage from '../../../definitions/language.ts';
+import * as language from '../../../definitions/language.ts';
 import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
 import type { Device } from '../../world/device.ts';
 import type { Program } from '../../world/program.ts';
@@ -48,7 +48,7 @@ const namedReads = {
 
 const reads = Object.entries({ ...withheldReads, ...namedReads });
 
-const sourcesIn = ({ claim, collection, int, role, signedIn, string }: typeof presentLanguage) => ({
+const sourcesIn = ({ claim, collection, int, role, signedIn, string }: typeof language) => ({
   notes: collection(
     'Note',
     {
@@ -91,7 +91,7 @@ const mutations = {
   notePlan: (_, __, { principal, upsert }) => upsert('notes', { text: String(principal.claims.plan) }),
   noteKey: (_, __, { principal, upsert }) =>
     upsert('notes', { text: String(caught(() => principal.claims.upstreamKey !== undefined)) }),
-} satisfies presentLanguage.Resolvers<ReturnType<typeof sourcesIn>>['Mutation'];
+} satisfies language.Resolvers<ReturnType<typeof sourcesIn>>['Mutation'];
 
 /** `held` hands the claims to another resolver, which reads them after the first has returned. */
 export const resolvers = {
@@ -100,7 +100,7 @@ export const resolvers = {
   Mutation: mutations,
 };
 
-export const collectionsWith = (deviceClaims?: readonly string[], language = presentLanguage) =>
+export const collectionsWith = (deviceClaims?: readonly string[]) =>
   language.defineCollections(sourcesIn(language), {
     deviceClaims,
     extend(builder, { shared }) {

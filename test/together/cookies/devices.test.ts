@@ -1,5 +1,7 @@
 /** A47. A device without `accessToken`, whose browser has a session cookie. */
 import { describe, expect, it } from 'vitest';
+import type { Fetch } from '../../../clients/connection/http.ts';
+import { visitorHeader } from '../../../common/cookie-user.ts';
 import { scaled, seed } from '../../seed.ts';
 import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { World } from '../../world/world.ts';
@@ -196,6 +198,25 @@ describe.each([
     await world.pass(10_000);
 
     expect(textsIn(await client.execute(listNotes))).toEqual([]);
+  });
+
+  it("A48: stays a visitor if the app's own fetch adds the cookie, and drops the visitor's mark", async () => {
+    await using world = await World.open();
+    const { device, added } = await open(world);
+    const fetch: Fetch = (url, init) => {
+      const headers = new Headers(init.headers);
+      headers.delete(visitorHeader);
+      headers.set('cookie', device.cookie ?? '');
+      return globalThis.fetch(url, { ...init, headers });
+    };
+    const { client } = device.openTab({ accessToken: () => undefined, sync: [{ collection: 'notes' }], fetch });
+    await client.synced();
+    expect(textsIn(await client.execute(listNotes))).toEqual([]);
+
+    await client.execute(addNote, { text: 'unsigned' });
+    await world.pass(30_000);
+
+    expect(await added()).toEqual([]);
   });
 
   const seeds = Array.from({ length: scaled(3) }, (_, index) => seed + index);

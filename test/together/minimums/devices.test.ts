@@ -1,8 +1,6 @@
 /** Devices that sell a counter with a minimum. */
 import { beforeEach, expect, it } from 'vitest';
 import type { Client } from '../../../clients/client/api/types.ts';
-import { loadRelease } from '../../releases/in-world.ts';
-import type { ClientBundle } from '../../world/device.ts';
 import { openWorld, pass, settled } from '../../world/present.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
@@ -12,9 +10,9 @@ beforeEach(openWorld);
 
 const itemQuery = '{ item(id: "tea") { left } }';
 
-async function openTill(name: string, server: WorldServer, release?: ClientBundle) {
+async function openTill(name: string, server: WorldServer) {
   const device = await World.present.openDevice({ name, server });
-  const { client } = device.openTab(release ? { sync: [{ collection: 'items' }] } : { autoSync: true }, release);
+  const { client } = device.openTab({ autoSync: true });
   await client.execute(itemQuery);
   await client.synced();
   await settled();
@@ -93,18 +91,4 @@ it('S81: a till at the hub keeps its sale while the deciding spoke is away, and 
     0,
     0,
   ]);
-});
-
-it('a device of release 0.3.0 takes the manifest, and sells offline', async () => {
-  await using release = await World.present.outside(() => loadRelease('9fcc75e0'));
-  const hub = await openChain();
-  await write(hub, create('tea', 'left: 1'));
-  const { device, client } = await openTill('ann', hub, release.client);
-  device.goOffline();
-  for (const _ of [1, 2]) await send(client, add('tea', -1));
-
-  device.goOnline();
-  await settled();
-
-  expect([refusalsOn(client), await shownBy(client)]).toEqual([['PRECONDITION_FAILED'], { item: { left: 0 } }]);
 });

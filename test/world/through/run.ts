@@ -4,7 +4,7 @@ import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/t
 import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { Backup } from '../backup.ts';
-import type { ClientBundle, Device, Tab } from '../device.ts';
+import type { Device, Tab } from '../device.ts';
 import type { WorldServer } from '../server.ts';
 import type { Site, Spoke } from '../site.ts';
 import { World } from '../world.ts';
@@ -15,8 +15,6 @@ import { missingPostsIn, stateOf, stateQuery, strayWritesIn } from './judge.ts';
 export interface RunOptions {
   readonly seed: number;
   readonly breach?: Breach;
-  /** Another release of the client. */
-  readonly client?: ClientBundle;
 }
 
 export interface Report {
@@ -60,7 +58,6 @@ class Run {
   readonly #world: World;
   readonly #hub: Site;
   readonly #spoke: Spoke;
-  readonly #options: RunOptions;
   readonly #random: Random;
   readonly #seats: Seat[] = [];
   readonly #faults = new Set<string>();
@@ -116,7 +113,7 @@ class Run {
   }
 
   #openTab(device: Device): Tab {
-    return device.openTab({ resolvers: Object(resolvers) }, this.#options.client);
+    return device.openTab({ resolvers: Object(resolvers) });
   }
 
   async #write(): Promise<void> {

@@ -2,8 +2,7 @@
 import { expect } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import type { DeviceStorage } from '../../../../clients/storage/storage.ts';
-import * as presentLanguage from '../../../../definitions/language.ts';
-import { type Program, presentProgram } from '../../../world/program.ts';
+import * as language from '../../../../definitions/language.ts';
 import { World } from '../../../world/world.ts';
 import { range } from './chats.ts';
 
@@ -29,7 +28,7 @@ const jobOf = (day: number, place: number, padding: number) => ({
   y: place,
 });
 
-const definitionsIn = (t: typeof presentLanguage) =>
+const definitionsIn = (t: typeof language) =>
   t.defineCollections({
     teams: t.collection('Team', { name: t.string() }),
     customers: t.collection('Customer', { name: t.string() }),
@@ -80,13 +79,12 @@ export interface CalendarOptions {
   readonly days: number;
   readonly jobsPerDay?: number;
   readonly padding?: number;
-  readonly server?: { readonly program: Program; readonly language: typeof presentLanguage };
 }
 
 export async function openCalendar(options: CalendarOptions) {
-  const { jobsPerDay = 4, padding = 0, server = { program: presentProgram, language: presentLanguage } } = options;
+  const { jobsPerDay = 4, padding = 0 } = options;
   const world = World.present;
-  const site = await world.openSite({ program: server.program, collections: definitionsIn(server.language) });
+  const site = await world.openSite({ collections: definitionsIn(language) });
   const atServer = async (text: string, variables: Variables = {}) => {
     const { data, errors } = await site.at(0).ask(text, variables);
     expect(errors).toEqual([]);

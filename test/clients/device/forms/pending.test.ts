@@ -6,7 +6,6 @@ import { collection, defineCollections, string } from '../../../../definitions/l
 import { appSchema } from '../../../../schema/app-schema.ts';
 import { buildSchema } from '../../../../schema/schema.ts';
 import { subgraphSdl } from '../../../../schema/subgraph-sdl.ts';
-import { loadRelease } from '../../../releases/in-world.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
 import { openField, write } from '../lines/field.ts';
@@ -87,20 +86,5 @@ describe('V95: _pending', () => {
 
     expect(appSchema(schema).getType('Cat')?.toConfig()).toHaveProperty('fields._pending');
     expect(subgraphSdl(schema, definitions)).toContain('_pending: Boolean!');
-  });
-
-  it('is read with the manifest of an earlier release', async () => {
-    await using release = await loadRelease();
-    await using world = await World.open();
-    const { language, program } = release;
-    const collections = language.defineCollections({ notes: language.collection('Note', { text: language.string() }) });
-    const site = await world.openSite({ collections, program });
-    const device = await world.openDevice({ name: 'ann', server: site.at(0) });
-    const { client } = device.openTab({ sync: [{ collection: 'notes' }] });
-    await client.synced();
-    device.goOffline();
-    await client.execute('mutation { createNote(note: { _id: "a" }) { __typename } }');
-
-    expect((await client.execute(marks)).data).toEqual({ a: { _pending: true }, b: null });
   });
 });

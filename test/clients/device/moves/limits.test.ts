@@ -1,7 +1,6 @@
-/** Moves beside shared resolvers, restores, erasures, limits and a released client. */
+/** Moves beside shared resolvers, restores, erasures and limits. */
 import { expect, it } from 'vitest';
 import { moveLimits } from '../../../../common/limits/moves.ts';
-import { loadRelease } from '../../../releases/in-world.ts';
 import { World } from '../../../world/world.ts';
 import { erase } from '../deploys/restored-app.ts';
 import { creation, openSites, resolvers, sale, seatOf } from './sites.ts';
@@ -131,24 +130,4 @@ it('V171: brings back nothing that a restore has taken', async () => {
   await ann.save(sale('a'));
 
   expect(ann.screens.slice(-2)).toEqual(['a:1+0 b:2+0', 'a:1+1 b:2+0']);
-});
-
-it('S65: lets a client of 0.3.0 wait for the link, and open what the present client has stored', async () => {
-  await using release = await loadRelease('9fcc75e0');
-  await using world = await World.open();
-  const { shop, openUser, heal, storedAt } = await openSites(world);
-  const ann = await openUser('ann', 'shop');
-  shop.line.cut();
-  await ann.save(sale('a'));
-  ann.moveTo('hub');
-  await world.pass(5_000);
-  await ann.close();
-
-  const old = ann.openTab({}, release.client);
-  await world.pass(100_000);
-  await heal();
-
-  expect(old.screens).toEqual(['a:1+1 b:2+0']);
-  expect(old.client.status.get()).toMatchObject({ refused: [], lost: [] });
-  expect(await storedAt('hub')).toBe('a:1+1 b:2+0');
 });

@@ -9,7 +9,6 @@ import {
   signedIn,
 } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
-import type { ClientBundle } from '../../../world/device.ts';
 import type { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 
@@ -77,12 +76,9 @@ export async function openSites(world: World) {
     const lineTo = (place: Place) => world.network.openLine(`${name}.${place}`, sites[place].at(0));
     const lines = { hub: lineTo('hub'), shop: lineTo('shop'), depot: lineTo('depot') };
     let place = first;
-    const openTab = (more: Partial<ClientOptions> = {}, load?: ClientBundle) => {
+    const openTab = (more: Partial<ClientOptions> = {}) => {
       // The tests move a device while its mutations are under way.
-      const tab = device.openTab(
-        { url: () => `${lines[place].url}/graphql`, waitFor: 'device', ...options, ...more },
-        load,
-      );
+      const tab = device.openTab({ url: () => `${lines[place].url}/graphql`, waitFor: 'device', ...options, ...more });
       const { client } = tab;
       /** Each different result of the watch. */
       const screens: (string | undefined)[] = [];

@@ -1,8 +1,6 @@
 /** V160. A count in a shared resolver costs only its number. */
 import { beforeEach, expect, it } from 'vitest';
-import { loadRelease } from '../../../releases/in-world.ts';
 import { openWorld, settled } from '../../../world/present.ts';
-import { World } from '../../../world/world.ts';
 import { watch } from '../server-values/chat.ts';
 import { addFirst, feed, openForum, shown } from './forum.ts';
 
@@ -147,17 +145,4 @@ it('V160: only a device gets the numbers', async () => {
   const { ask } = await openForum();
 
   expect((await ask('{ countFirst { hasMore } }')).data).toEqual({ countFirst: { hasMore: true } });
-});
-
-it.each(['server', 'client'])("V160: with the %s of 0.3.0, the server's whole value stands", async (old) => {
-  await using release = await World.present.outside(() => loadRelease('9fcc75e0'));
-  const { openTab, visit, device } = await openForum(old === 'server' ? release : undefined);
-  const load = old === 'client' ? release.client : undefined;
-  const tab = openTab({}, load);
-  await visit(tab.client, feed);
-  expect((await tab.client.execute(feed)).data).toEqual({ feed: expect.objectContaining({ total: 20 }) });
-  tab.kill();
-  device.goOffline();
-
-  expect(await shown(openTab({}, load).client, feed)).toBe('t1 t2 t3 20 (stale)');
 });

@@ -2,15 +2,14 @@
 import { GraphQLError } from 'graphql';
 import { expect } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
-import * as presentLanguage from '../../../../definitions/language.ts';
-import type { Release } from '../../../releases/in-world.ts';
+import * as language from '../../../../definitions/language.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import type { ClientBundle } from '../../../world/device.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { lineOf } from '../server-values/chat.ts';
 
-function modelIn(t: typeof presentLanguage) {
+function modelIn(t: typeof language) {
   const member = t.signedIn({ memberships: { some: { user: { eq: t.claim('sub') } } } });
   const ofMyBoard = t.signedIn({ board: { is: { memberships: { some: { user: { eq: t.claim('sub') } } } } } });
   const open = { read: t.signedIn, create: t.signedIn, update: t.signedIn, remove: t.signedIn };
@@ -87,7 +86,7 @@ export const resolvers = {
       return topic !== undefined && remove('topics', topic._id);
     },
   },
-} satisfies presentLanguage.Resolvers<ReturnType<typeof modelIn>>;
+} satisfies language.Resolvers<ReturnType<typeof modelIn>>;
 
 interface Page {
   readonly rows: ReturnType<typeof resolvers.Query.found>['rows'];
@@ -101,7 +100,7 @@ interface Thread {
   readonly total: number;
 }
 
-const definitionsIn = (t: typeof presentLanguage) =>
+const definitionsIn = (t: typeof language) =>
   t.defineCollections(modelIn(t), {
     extend(builder, { shared }) {
       const { Query, Topic, Mutation } = resolvers;
@@ -163,12 +162,11 @@ export const addFirst = `mutation {
 export const shown = async (client: Client, text: string) => lineOf(await client.execute(text));
 
 /** Ann reads 20 topics of her board, which are `t1` to `t20` by rank and number. The first has three replies. */
-export async function openForum(release?: Release) {
+export async function openForum() {
   const world = World.present;
   const site = await world.openSite({
-    collections: definitionsIn(release?.language ?? presentLanguage),
+    collections: definitionsIn(language),
     settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret },
-    ...(release && { program: release.program }),
   });
   const put = (collection: string, document: object) => upsert(site.at(0), collection, document);
   await put('boards', { _id: 'ours' });

@@ -1,7 +1,5 @@
 /** Ann's device behind a proxy to two replicas. She reads the three messages of one chat. */
 import type { Client, Result, WatchOptions } from '../../../../clients/client/api/types.ts';
-import * as language from '../../../../definitions/language.ts';
-import type { Release } from '../../../releases/in-world.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
@@ -38,16 +36,10 @@ export async function watch(client: Client, document: string, options?: WatchOpt
   return { lines, results, stop };
 }
 
-export async function openChat(release?: Release, more: Record<string, string> = {}) {
+export async function openChat(more: Record<string, string> = {}) {
   const world = World.present;
   const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, ...more };
-  const collections = chatCollections(release?.language ?? language, release === undefined);
-  const site = await world.openSite({
-    collections,
-    settings,
-    replicas: 2,
-    ...(release && { program: release.program }),
-  });
+  const site = await world.openSite({ collections: chatCollections(), settings, replicas: 2 });
   const put = (collection: string, document: object) => upsert(site.at(0), collection, document);
   await put('chats', { _id: 'ours', name: 'Ours' });
   await put('chats', { _id: 'theirs', name: 'Theirs' });

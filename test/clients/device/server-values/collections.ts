@@ -1,10 +1,17 @@
 /** Chats of members, with fields and queries that only the server answers. */
 import { GraphQLError } from 'graphql';
-import type * as Language from '../../../../definitions/language.ts';
+import {
+  claim,
+  collection,
+  defineCollections,
+  int,
+  reference,
+  role,
+  signedIn,
+  string,
+} from '../../../../definitions/language.ts';
 
-/** @param language of this release, or of an earlier one */
-export function chatCollections(language: typeof Language, hasOwnIds: boolean) {
-  const { claim, collection, defineCollections, int, reference, role, signedIn, string } = language;
+export function chatCollections() {
   const member = { memberships: { some: { user: { eq: claim('sub') } } } };
   const ofMyChat = signedIn({ chat: { is: member } });
 
@@ -38,7 +45,7 @@ export function chatCollections(language: typeof Language, hasOwnIds: boolean) {
               n === 2 ? reader(context).find('chats', { first: -1 }).then(String) : 'fine',
           }),
         );
-        if (hasOwnIds) builder.objectField('Person', 'id', (t) => t.id({ resolve: ({ _id }) => _id }));
+        builder.objectField('Person', 'id', (t) => t.id({ resolve: ({ _id }) => _id }));
         builder.queryFields((t) => ({
           picks: t.field({ type: ['Message'], resolve: (_, __, context) => reader(context).find('messages') }),
           everything: t.field({

@@ -194,7 +194,7 @@ describe('V90: a stored value of an unmounted query goes', () => {
     await using folder = await temporaryFolder();
     const TRUSTED_DOCUMENTS = join(folder.path, 'trusted.json');
     await writeFile(TRUSTED_DOCUMENTS, JSON.stringify({ digest }));
-    const { openTab, admin, stored } = await openChat(undefined, { TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true' });
+    const { openTab, admin, stored } = await openChat({ TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true' });
     (await watch((await openTab(options)).client, digest)).stop();
     expect(await stored()).toContain('one+two');
 

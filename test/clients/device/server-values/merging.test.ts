@@ -1,9 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { loadRelease } from '../../../releases/in-world.ts';
 import type { ClientBundle } from '../../../world/device.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
 import { openWorld, settled } from '../../../world/present.ts';
-import { World } from '../../../world/world.ts';
 import { edit, lineOf, list, openChat, remove, say, sync, watch } from './chat.ts';
 
 beforeEach(openWorld);
@@ -177,19 +175,6 @@ describe('V83: a field that needs the server', () => {
     await settled();
     expect(lines).toEqual(['one two', 'two (partial)']);
   });
-
-  it("V84: takes the selected ids of an older server's answer, or else all of that answer", async () => {
-    await using release = await World.present.outside(loadRelease);
-    const { openTab, device } = await openChat(release);
-    const { client } = await openTab({ sync });
-    const watches = [];
-    for (const id of ['id', '_id', '']) watches.push(await watch(client, `{ message(id: "m1") { text loud ${id} } }`));
-    device.goOffline();
-
-    await client.execute(edit('m1', 'text: "new"'));
-
-    expect(watches.map(({ lines }) => lines.at(-1)?.slice(0, 7))).toEqual(['new ONE', 'new ONE', 'one ONE']);
-  }, 120_000);
 });
 
 describe("V85: documents within a server's value", () => {

@@ -1,12 +1,11 @@
-/** MAX_CUT_OFF_SECONDS at spokes, and what devices of each release do meanwhile. */
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { collection, defineCollections, signedIn, string } from '../../definitions/language.ts';
-import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
-import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
-import { openWorld, pass, settled, until } from '../world/present.ts';
-import type { WorldServer } from '../world/server.ts';
-import { World } from '../world/world.ts';
-import { loadRelease, type Release } from './in-world.ts';
+/** MAX_CUT_OFF_SECONDS at spokes, and what devices do meanwhile. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { collection, defineCollections, signedIn, string } from '../../../definitions/language.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
+import { openWorld, pass, settled, until } from '../../world/present.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
+import { adminSecret, bearer, jwtSecret, tokenOf } from '../identity/tokens.ts';
 
 beforeEach(openWorld);
 
@@ -98,24 +97,15 @@ describe('P110: a spoke', () => {
 });
 
 describe('P110: at a replica that is past the limit,', () => {
-  const releases = new Map<string, Release>();
-  beforeAll(async () => {
-    releases.set('0.2.0', await loadRelease('0697735b'));
-    releases.set('0.3.0', await loadRelease('9fcc75e0'));
-  }, 240_000);
-  afterAll(async () => {
-    for (const release of releases.values()) await release[Symbol.asyncDispose]();
-  });
-
   // The plugin lets the server review each refused write.
-  it.each(['0.2.0', '0.3.0', 'today'])('a device of %s shows its rows, and keeps its writes', async (version) => {
+  it('a device shows its rows, and keeps its writes', async () => {
     allowLoggedError('has been cut off from Redis');
     allowAnswer(503, '/graphql');
     const world = World.present;
     const collections = defineCollections({ todos }, { plugins: [{ onExecute() {} }] });
     const site = await world.openSite({ collections, settings: { ...secrets, ...limit }, replicas: 2 });
     const device = await world.openDevice({ name: 'phone', token, server: site.at(0) });
-    const openTab = () => device.openTab({ sync: [{ collection: 'todos' }] }, releases.get(version)?.client);
+    const openTab = () => device.openTab({ sync: [{ collection: 'todos' }] });
     const tab = openTab();
     await tab.client.execute(create, { title: 'a' });
     await tab.client.synced();

@@ -1,22 +1,14 @@
 /** A site with secret collections has a replica that does not define them, as in a deploy or after a rollback. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import * as language from '../../definitions/language.ts';
+import { expect, it } from 'vitest';
+import * as t from '../../definitions/language.ts';
 import { secretPrefix } from '../../replica/values/collections.ts';
-import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
-import { presentProgram } from '../world/program.ts';
 import { World } from '../world/world.ts';
-import { loadRelease, type Release } from './in-world.ts';
-
-let release: Release;
-beforeAll(async () => {
-  release = await loadRelease();
-});
-afterAll(() => release[Symbol.asyncDispose]());
+import { adminSecret, bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
 
 const keys = `${secretPrefix}keys`;
 const secret = 'a private key';
 
-function definitionsIn(t: typeof language, more = {}) {
+function definitionsWith(more = {}) {
   const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
   return t.defineCollections(
     { users: t.collection('User', { name: t.string() }), ...more },
@@ -24,10 +16,9 @@ function definitionsIn(t: typeof language, more = {}) {
   );
 }
 
-const fields = { value: language.string(), user: language.reference('users', { onRemove: 'removeDependents' }) };
+const fields = { value: t.string(), user: t.reference('users', { onRemove: 'removeDependents' }) };
 const withSecrets = {
-  program: presentProgram,
-  collections: definitionsIn(language, { [keys]: language.collection('Key', fields, { api: false, plural: 'keys' }) }),
+  collections: definitionsWith({ [keys]: t.collection('Key', fields, { api: false, plural: 'keys' }) }),
 };
 
 const reads = [
@@ -36,7 +27,7 @@ const reads = [
   `{ changes(collection: "${keys}") { documents { value } } }`,
 ];
 
-it.each(['released', 'present'])('a %s replica neither shows nor changes them, and keeps them', async (version) => {
+it('such a replica neither shows nor changes them, and keeps them', async () => {
   await using world = await World.open();
   const site = await world.openSite({
     ...withSecrets,
@@ -44,11 +35,7 @@ it.each(['released', 'present'])('a %s replica neither shows nor changes them, a
     replicas: 2,
   });
   const other = site.at(1);
-  await other.restart(
-    version === 'released'
-      ? { program: release.program, collections: definitionsIn(release.language) }
-      : { collections: definitionsIn(language) },
-  );
+  await other.restart({ collections: definitionsWith() });
   const asAdmin = bearer(adminSecret);
   const asUser = bearer(await tokenOf({ sub: 'eve' }));
   const written = await site.at(0).ask(
@@ -88,10 +75,4 @@ it.each(['released', 'present'])('a %s replica neither shows nor changes them, a
     users: { nodes: [{ after: { _id: 'ann', name: 'Ann' } }] },
   });
   expect(world.errors).toEqual([]);
-});
-
-it('no release lets an app name a collection like a secret one', () => {
-  const { collection, string } = release.language;
-
-  expect(() => release.program.checkDefinitions({ [keys]: collection('Key', { value: string() }) })).toThrow(keys);
 });

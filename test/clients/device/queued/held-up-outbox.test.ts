@@ -1,21 +1,12 @@
 /** No single mutation holds up the outbox of a device, and an error that meets all mutations hands none back. */
 import { GraphQLError, type GraphQLErrorExtensions, getOperationAST } from 'graphql';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { collection, defineCollections, string } from '../../definitions/language.ts';
-import type { SitePlugin } from '../server/plugins/collections.ts';
-import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
-import { openWorld, pass, until } from '../world/present.ts';
-import { World } from '../world/world.ts';
-import { loadRelease, type Release } from './in-world.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { collection, defineCollections, string } from '../../../../definitions/language.ts';
+import type { SitePlugin } from '../../../server/plugins/collections.ts';
+import { allowAnswer, allowLoggedError } from '../../../servers/failure-guard.ts';
+import { openWorld, pass, until } from '../../../world/present.ts';
+import { World } from '../../../world/world.ts';
 
-const releases = new Map<string, Release>();
-beforeAll(async () => {
-  releases.set('0.2.0', await loadRelease('0697735b'));
-  releases.set('0.3.0', await loadRelease('9fcc75e0'));
-}, 240_000);
-afterAll(async () => {
-  for (const release of releases.values()) await release[Symbol.asyncDispose]();
-});
 beforeEach(openWorld);
 
 const message = 'Your plan allows 10 todos';
@@ -83,11 +74,11 @@ const failures = [
 const todos = collection('Todo', { title: string() });
 
 /** A device that has queued three mutations, and returns. */
-async function returnWithQueue(version: string, collections: ReturnType<typeof defineCollections>) {
+async function returnWithQueue(collections: ReturnType<typeof defineCollections>) {
   const world = World.present;
   const site = await world.openSite({ collections, replicas: 2 });
   const device = await world.openDevice({ name: 'phone', server: world.openProxy(site.replicas) });
-  const { client } = device.openTab({ sync: [{ collection: 'todos' }] }, releases.get(version)?.client);
+  const { client } = device.openTab({ sync: [{ collection: 'todos' }] });
   await client.synced();
   device.goOffline();
   for (const title of ['eleventh', 'later', 'last']) await client.execute(create, { title });
@@ -106,11 +97,11 @@ async function returnWithQueue(version: string, collections: ReturnType<typeof d
 const withPlugin = (plugin: SitePlugin) => defineCollections({ todos }, { plugins: [plugin] });
 const isEleventh: IsRefused = (text) => text.includes('eleventh');
 
-describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (version) => {
+describe('W90: on a device,', () => {
   it.each(failures)('a mutation that a plugin keeps refusing by $how is handed back', async ({ plugin, error }) => {
     allowAnswer(503, '/graphql');
     allowLoggedError('the billing service is away');
-    const { status, titles, sent } = await returnWithQueue(version, withPlugin(plugin(isEleventh)));
+    const { status, titles, sent } = await returnWithQueue(withPlugin(plugin(isEleventh)));
     await sent(90_000);
 
     expect(status().refused).toMatchObject([{ variables: { title: 'eleventh' }, error }]);
@@ -121,7 +112,7 @@ describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (versi
     allowAnswer(503, '/graphql');
     allowLoggedError('the billing service is away');
     let isAway = true;
-    const { status, titles, sent } = await returnWithQueue(version, withPlugin(plugin(() => isAway)));
+    const { status, titles, sent } = await returnWithQueue(withPlugin(plugin(() => isAway)));
     await pass(120_000);
     expect(status()).toMatchObject({ waiting: 3, refused: [] });
 
@@ -137,7 +128,7 @@ describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (versi
       { title: string() },
       { beforeCommit: ({ after }) => (after?.title === 'eleventh' ? refuse({ code: 'SERVER_BUSY' }) : undefined) },
     );
-    const { status, titles, sent } = await returnWithQueue(version, defineCollections({ todos: checked }));
+    const { status, titles, sent } = await returnWithQueue(defineCollections({ todos: checked }));
     await sent(90_000);
 
     expect(status().refused).toMatchObject([{ error: { code: 'BAD_USER_INPUT', message } }]);
@@ -151,7 +142,7 @@ describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (versi
   ])('one mutation outlasts $milliseconds ms of $extensions', async ({ milliseconds, extensions }) => {
     let isLimited = true;
     const plugin = throwing(extensions)((text) => isLimited && isEleventh(text));
-    const { status, titles, sent } = await returnWithQueue(version, withPlugin(plugin));
+    const { status, titles, sent } = await returnWithQueue(withPlugin(plugin));
     await pass(milliseconds);
     expect(await titles()).toEqual([]);
 
@@ -168,7 +159,7 @@ describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (versi
       attempts.push(now);
       return attempts.filter((time) => time > now - 60_000).length > 2;
     });
-    const { status, titles, sent } = await returnWithQueue(version, withPlugin(plugin));
+    const { status, titles, sent } = await returnWithQueue(withPlugin(plugin));
     await sent(900_000);
 
     expect(status().refused).toEqual([]);

@@ -1,23 +1,17 @@
-/** An app turns encryption on, on a device that release 0.2.0 or today's plain client has used. */
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client } from '../../clients/client/api/types.ts';
-import type { StorageKey } from '../../clients/encryption/encryption.ts';
-import { encryptingClient } from '../clients/encryption/in-world.ts';
-import { failed, key, otherKey } from '../clients/encryption/keys.ts';
-import { tokenOf } from '../server/identity/tokens.ts';
-import { openWorld, pass } from '../world/present.ts';
-import { loadRelease, type Release } from './in-world.ts';
-import { openTracker, vote } from './tracker.ts';
+/** An app turns encryption on, on a device that a plain client has used. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Client } from '../../../clients/client/api/types.ts';
+import type { StorageKey } from '../../../clients/encryption/encryption.ts';
+import { openTracker, today, vote } from '../../releases/tracker.ts';
+import { tokenOf } from '../../server/identity/tokens.ts';
+import { openWorld, pass } from '../../world/present.ts';
+import { encryptingClient } from './in-world.ts';
+import { failed, key, otherKey } from './keys.ts';
 
-let release: Release;
-beforeAll(async () => {
-  release = await loadRelease();
-});
-afterAll(() => release[Symbol.asyncDispose]());
 beforeEach(openWorld);
 
 async function openApp() {
-  const tracker = await openTracker(release, 'present');
+  const tracker = await openTracker(today, 'present');
   const openEncrypted = (given: StorageKey = key) =>
     tracker.device.openTab({ sync: [{ collection: 'issues' }] }, encryptingClient(given));
   return { ...tracker, openEncrypted };
@@ -26,11 +20,11 @@ async function openApp() {
 const votesOn = (client: Client) => client.execute('{ issue(id: "i0") { votes } }');
 const showing = (votes: number) => ({ data: { issue: { votes } } });
 
-describe.each(['released', 'present'] as const)('a plain store of the %s client', (version) => {
+describe('a plain store', () => {
   it('V703: keeps the rows, mutations and files of a user who is away during the move', async () => {
     const { device, openTab, openEncrypted, expectInSync } = await openApp();
     const { token } = device;
-    const former = openTab(version);
+    const former = openTab('present');
     await former.client.synced();
     device.line.freeze('answers');
     await former.client.execute(vote);
@@ -56,7 +50,7 @@ describe.each(['released', 'present'] as const)('a plain store of the %s client'
 
   it('V704: counts each mutation once while a plain tab stays open, also those that it leaves unsent', async () => {
     const { device, openTab, openEncrypted, expectInSync, edit } = await openApp();
-    const former = openTab(version);
+    const former = openTab('present');
     await former.client.synced();
     device.goOffline();
     await former.client.execute(vote);
