@@ -313,6 +313,19 @@ export class RateLimitedError extends TidelineError {
   }
 }
 
+/** The server does not serve the client's protocol. The client keeps its writes, and a newer one sends them. */
+export class UpgradeRequiredError extends TidelineError {
+  readonly code = 'UPGRADE_REQUIRED';
+  readonly #retryAfterSeconds: number;
+  constructor(retryAfterSeconds: number) {
+    super('this app is too old for its server: reload the page, or update the app');
+    this.#retryAfterSeconds = retryAfterSeconds;
+  }
+  override get details() {
+    return { retryAfterSeconds: this.#retryAfterSeconds };
+  }
+}
+
 /** The operation would cost more than a principal may spend in a whole minute. */
 export class OperationTooCostlyError extends TidelineError {
   readonly code = 'OPERATION_TOO_COSTLY';
@@ -467,6 +480,7 @@ export const statusByCode: Readonly<Record<string, number>> = {
   PAYLOAD_TOO_LARGE: 413,
   IDEMPOTENCY_EXPIRED: 422,
   IDEMPOTENCY_MISMATCH: 422,
+  UPGRADE_REQUIRED: 426,
   RATE_LIMITED: 429,
   STORE_UNAVAILABLE: 503,
   SERVER_BUSY: 503,
@@ -493,6 +507,7 @@ export type Retry = 'never' | 'same' | 'elsewhere';
 const retryByCode: Readonly<Record<string, Retry>> = {
   TRANSACTION_CONFLICT: 'same',
   RATE_LIMITED: 'same',
+  UPGRADE_REQUIRED: 'same',
   PRESENCE_FULL: 'same',
   OUTCOME_UNKNOWN: 'same',
   REQUEST_TOO_SLOW: 'same',

@@ -1,16 +1,5 @@
-/** What the device client sends on its own account. Servers trust these texts (W27), so a released one must stay. */
+/** What the device client sends on its own account. Servers trust these texts (W27), so those of the previous protocol must stay. */
 import { fenceDocument } from './fence-document.ts';
-
-/** That of release 0.2.0, whose servers know no other. */
-export const syncDocument = `subscription TidelineSync(
-  $scopes: [SyncScope!]!, $after: String, $atLeast: CausalToken, $client: String, $sent: [SyncOperation!],
-  $manifest: String, $mutations: [String!]
-) {
-  sync(
-    scopes: $scopes, after: $after, atLeast: $atLeast, client: $client, sent: $sent,
-    manifest: $manifest, mutations: $mutations
-  ) { changes hasMore token version included expired keySalt manifest }
-}`;
 
 /** V34. A load of added scopes is not `$isShown`, and needs no manifest. */
 export const modeDocument = `subscription TidelineSync(
@@ -42,7 +31,6 @@ export const reserveDocument = `mutation TidelineReserve($sequence: String!, $ho
 }`;
 
 export const deviceDocuments: ReadonlySet<string> = new Set([
-  syncDocument,
   modeDocument,
   amendmentDocument,
   lossDocument,

@@ -14,12 +14,6 @@ export type ManifestOutput = string | readonly [type: string, args: ByName<Manif
 /** The type of the members of inputs that only the server can read. */
 export const serverOnlyType = '_ServerOnly';
 
-/**
- * Ends the type of an input that counts or removes by key. A released client would ignore or refuse that input. It
- * takes the marked type for `serverOnlyType`, and so leaves the mutation to the server.
- */
-export const byKeyMark = '*';
-
 export type ManifestType =
   /** The name that the scalar has unless a definition takes it; empty for a custom one. */
   | { readonly scalar: string /** Its values pass as they are. */; readonly isPlain?: true }

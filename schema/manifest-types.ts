@@ -21,7 +21,6 @@ import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { capitalised, rootFields } from '../definitions/names.ts';
 import {
-  byKeyMark,
   type Manifest,
   type ManifestInput,
   type ManifestObject,
@@ -196,7 +195,6 @@ class TypeList {
   }
 
   #input(member: GraphQLArgument | GraphQLInputField): ManifestInput {
-    if (member.extensions.isByKey) return this.#spelt(member.type) + byKeyMark;
     const value = defaultOf(member);
     return value === undefined ? this.#spelt(member.type) : [this.#spelt(member.type), value];
   }

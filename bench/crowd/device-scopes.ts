@@ -1,5 +1,5 @@
 /** The requests of the benchmark's devices, and the rows that each should have. */
-import { modeDocument, syncDocument } from '../../common/sync-documents.ts';
+import { modeDocument } from '../../common/sync-documents.ts';
 import type { SyncMode } from '../../resolvers/sync/rows.ts';
 import type { Row } from '../app/data.ts';
 import { type Collection, collections, statuses, type Team, userOf } from './teams.ts';
@@ -28,14 +28,10 @@ function assigneesOf(team: Team): string[] {
   return Array.from({ length }, (_, number) => userOf(team, number));
 }
 
-/**
- * `devices` declare all collections. For the board, `autoSync` derives a window for each column and the set of the assignees.
- * @param hasEach false for release 0.2.0, which gets the same rows from plain filters
- */
-export function scopesOf(kind: DeviceKind, team: Team, hasEach: boolean): readonly Scope[] {
+/** `devices` declare all collections. For the board, `autoSync` derives a window for each column and the set of the assignees. */
+export function scopesOf(kind: DeviceKind, team: Team): readonly Scope[] {
   if (kind === 'devices') return collections.map((collection) => ({ collection }));
-  const among = (field: string, values: readonly string[]) =>
-    hasEach ? { $each: { path: [field, 'eq'], values } } : { [field]: { in: values } };
+  const among = (field: string, values: readonly string[]) => ({ $each: { path: [field, 'eq'], values } });
   const columns = statuses.map(
     (status): Scope => ({
       collection: 'issues',
@@ -54,11 +50,10 @@ interface DeviceVariables {
   readonly client: string;
 }
 
-/** The request of a client without unsent writes. @param run undefined for release 0.2.0, which has no modes */
-export function syncRequestOf(device: DeviceVariables, run: { mode: SyncMode; name: string } | undefined) {
+/** The request of a client without unsent writes. */
+export function syncRequestOf(device: DeviceVariables, run: { mode: SyncMode; name: string }) {
   const extensions = { causality: false, roaming: true };
   const variables = { ...device, sent: [], mutations: [] };
-  if (run === undefined) return { query: syncDocument, variables, extensions };
   return { query: modeDocument, variables: { ...variables, ...run, answered: [] }, extensions };
 }
 

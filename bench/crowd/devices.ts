@@ -23,9 +23,6 @@ function interned(text: string): string {
   return texts.get(text) ?? text;
 }
 
-/** The addresses of the servers that have no bulk route, as release 0.2.0. */
-const formerServers = new Set<string>();
-
 function changed(text: string, changes: readonly ScopeChange[]): string {
   if (changes.length === 0) return text;
   let byId = JSON.parse(text);
@@ -58,12 +55,12 @@ export class Device {
     const isFirst = this.#token === undefined;
     if (isFirst) await this.#load(url, member);
     else if (this.#isOfFormerServer) formerServers.add(url);
-    await member.open(url, [this.#request(url, member, 'LIVE')]);
+    await member.open(url, [this.#request(member, 'LIVE')]);
     // The server leaves a large return to a load.
     while (member.messages.some((message) => message.includes('"isLast":true'))) {
       member.close();
       await this.#load(url, member);
-      await member.open(url, [this.#request(url, member, 'LIVE')]);
+      await member.open(url, [this.#request(member, 'LIVE')]);
     }
     this.#isOfFormerServer = formerServers.has(url);
     if (isFirst) this.takeMessages(member);
@@ -94,29 +91,26 @@ export class Device {
     this.#manifest = events[0]?.manifest?.hash ?? this.#manifest;
   }
 
-  #request(url: string, { team }: Member, mode: SyncMode): object {
-    const hasModes = !formerServers.has(url);
-    const anew = hasModes && this.#token === undefined ? { anew: true } : {};
-    const scopes = scopesOf(this.#kind, team, hasModes).map((scope, place) => ({
+  #request({ team }: Member, mode: SyncMode): object {
+    const anew = this.#token === undefined ? { anew: true } : {};
+    const scopes = scopesOf(this.#kind, team).map((scope, place) => ({
       key: this.#scopes[place]?.key,
       ...scope,
       ...anew,
     }));
     const device = { scopes, after: this.#token, manifest: this.#manifest, client: this.#client };
-    return syncRequestOf(device, hasModes ? { mode, name: randomKey(32) } : undefined);
+    return syncRequestOf(device, { mode, name: randomKey(32) });
   }
 
-  /** Does nothing at a server without the bulk route, whose socket brings all rows. */
   async #load(url: string, member: Member): Promise<void> {
-    while (!formerServers.has(url)) {
+    for (;;) {
       const response = await fetch(url, {
         method: 'POST',
         headers: { 'content-type': 'application/json', authorization: `Bearer ${member.token}`, accept: bulkType },
-        body: JSON.stringify(this.#request(url, member, 'LOAD')),
+        body: JSON.stringify(this.#request(member, 'LOAD')),
       });
       const body = new Uint8Array(await response.arrayBuffer());
-      if (response.status === 406) formerServers.add(url);
-      else if (response.status === 503 || response.status === 429) {
+      if (response.status === 503 || response.status === 429) {
         member.retries += 1;
         await sleep(1_000 * (Number(response.headers.get('retry-after') ?? 1) + Math.random()));
       } else return this.#take(await eventsIn(body));

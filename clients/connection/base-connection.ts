@@ -17,6 +17,7 @@ import {
   type Exchange,
   type Fetch,
   failureOf,
+  namingProtocol,
   parsed,
   post,
   SilenceError,
@@ -114,7 +115,8 @@ export class BaseConnection {
   #lifetime = new AbortController();
 
   constructor(options: ConnectionOptions, socketCode: SocketCode, cookies?: CookieFollower, passPort?: PassPort) {
-    const send: Fetch = (url, init) => (options.fetch ?? fetch)(url, markVisitor(url, init));
+    const numbered = namingProtocol((url, init) => (options.fetch ?? fetch)(url, init));
+    const send: Fetch = (url, init) => numbered(url, markVisitor(url, init));
     this.fetch = cookies?.watching(send) ?? send;
     this.#cookies = cookies;
     this.#options = options;

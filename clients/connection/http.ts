@@ -2,6 +2,7 @@
 
 import { isCookieAuthorization } from '../../common/cookie-user.ts';
 import { lineLimits } from '../../common/limits/lines.ts';
+import { withProtocol } from '../../common/protocol.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Address } from './address.ts';
 import type { Reachability } from './reachability.ts';
@@ -70,6 +71,12 @@ export function authorizationOf(accessToken: string | undefined): Record<string,
   if (accessToken === undefined) return {};
   return { authorization: isCookieAuthorization(accessToken) ? accessToken : `Bearer ${accessToken}` };
 }
+
+/** The client passes its headers as plain objects. */
+export const namingProtocol =
+  (fetch: Fetch): Fetch =>
+  (url, init) =>
+    fetch(url, { ...init, headers: withProtocol(Object.fromEntries(Object.entries(init.headers ?? {}))) });
 
 export function post({ fetch, url, body, accessToken, headers, signal }: Post): Promise<Response> {
   return fetch(url.href, {

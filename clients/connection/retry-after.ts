@@ -87,7 +87,9 @@ export class Refusals {
 
   #report({ error, until }: Refusal, attempt: number): void {
     this.#since ??= performance.now();
-    if (until - this.#since < longestQuietWait || error.code === this.#reported) return;
+    // Waiting does not help an outdated client.
+    const mayPassSoon = error.code !== 'UPGRADE_REQUIRED' && until - this.#since < longestQuietWait;
+    if (mayPassSoon || error.code === this.#reported) return;
     this.#reported = error.code;
     this.#waiting?.(error, attempt);
   }

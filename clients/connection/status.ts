@@ -158,7 +158,9 @@ function mostUrgent(all: readonly RequestError[], former: RequestError | undefin
   const isOfStorage = ({ extensions }: RequestError['errors'][number]) => extensions?.code === 'STORAGE_FAILED';
   const ofUser = all.find(({ code }) => code === 'UNAUTHENTICATED');
   const ofStorage = all.find(({ errors }) => errors.some(isOfStorage));
-  if (!ofUser || !ofStorage || ofStorage.code === ofUser.code) return ofStorage ?? ofUser ?? all[0];
+  // An app reloads at this error, which would lose unstored writes. So it yields to that of the storage.
+  const ofUpgrade = all.find(({ code }) => code === 'UPGRADE_REQUIRED');
+  if (!ofUser || !ofStorage || ofStorage.code === ofUser.code) return ofStorage ?? ofUpgrade ?? ofUser ?? all[0];
   const both = new RequestError([...ofUser.errors, ...ofStorage.errors]);
   return both.message === former?.message ? former : both;
 }

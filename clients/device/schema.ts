@@ -19,7 +19,6 @@ import {
   specifiedScalarTypes,
 } from 'graphql';
 import {
-  byKeyMark,
   type Manifest,
   type ManifestInput,
   type ManifestOutput,
@@ -64,7 +63,8 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
   const objectType = (name: string) => assertObjectType(types.get(name));
 
   function typeOf(text: string): GraphQLType {
-    if (text.endsWith(byKeyMark)) return typeOf(text.slice(0, -1));
+    // A manifest of 0.3.0 or 0.4.0, stored or from such a server, marks some inputs with a star, which means nothing.
+    if (text.endsWith('*')) return typeOf(text.slice(0, -1));
     if (text.endsWith('!')) return new GraphQLNonNull(assertNullableType(typeOf(text.slice(0, -1))));
     return text.endsWith(']') ? new GraphQLList(typeOf(text.slice(1, -1))) : (types.get(text) ?? serverOnly);
   }

@@ -2,6 +2,7 @@
 import { ApolloLink, Observable } from '@apollo/client';
 import type { FormattedExecutionResult } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
+import { withProtocol } from '../../common/protocol.ts';
 import { requestOf } from '../client/api/requests.ts';
 import { failureOf, parsed } from '../connection/http.ts';
 import { badInput } from '../connection/request-error.ts';
@@ -26,7 +27,7 @@ export async function ask(caller: Caller, body: object, headers?: HeaderValues):
   try {
     const response = await fetch(caller.url, {
       method: 'POST',
-      headers: { ...headers, ...caller.credentials(), 'content-type': 'application/json' },
+      headers: withProtocol({ ...headers, ...caller.credentials(), 'content-type': 'application/json' }),
       body: JSON.stringify(body),
       cache: 'no-store',
       redirect: 'error',

@@ -45,8 +45,6 @@ export interface SyncState {
   readonly left: readonly string[];
   readonly whole: Whole;
   readonly manifest: HashedManifest | undefined;
-  /** Whether this connection leads to release 0.2.0, which knows no modes. */
-  readonly isFormerServer: boolean;
   /** V9. How often in a row a replica has lacked the device's version. */
   readonly timesBehind: number;
 }
@@ -83,9 +81,9 @@ export const tracksOf = (state: SyncState, run: number): readonly Track[] =>
   state.tracks.filter(({ lane }) => lane === (run === state.run ? 'main' : run));
 
 /** V51. The server does not get a token that the device has given up, so the device marks the scopes itself. */
-export function lossMarksOf({ whole, isFormerServer }: SyncState): readonly ScopeChange[] {
+export function lossMarksOf({ whole }: SyncState): readonly ScopeChange[] {
   const [lostToken] = whole.lostToken?.split('~') ?? [];
-  return lostToken && !isFormerServer ? whole.scopes.map(({ key }) => ({ scope: key, lostToken })) : [];
+  return lostToken ? whole.scopes.map(({ key }) => ({ scope: key, lostToken })) : [];
 }
 
 export const sideRunsOf = ({ tracks }: SyncState): ReadonlySet<number> =>

@@ -234,7 +234,7 @@ export class SyncReader {
     const { inclusions, mutations, prepare } = this.#options;
     if (prepare) await prepare(signal);
     if (inclusions.loaded) await inclusions.loaded;
-    const summaries = this.#state.isFormerServer ? new Map() : await this.#summariesOf(run, signal);
+    const summaries = await this.#summariesOf(run, signal);
     throwIfAborted(signal);
     const attempt: Attempt = { run, way, name: newKey(), summaries };
     const isMain = run === this.#state.run;

@@ -1,5 +1,5 @@
 /** The request that a state of the sync asks for. Pure. */
-import { modeDocument, syncDocument } from '../../common/sync-documents.ts';
+import { modeDocument } from '../../common/sync-documents.ts';
 import type { SyncMode } from '../../resolvers/sync/rows.ts';
 import type { Summary } from '../../resolvers/sync/summary.ts';
 import { isLoad, isVersionLost, type SyncState, tracksOf } from './state.ts';
@@ -32,10 +32,6 @@ export function requestOf(state: SyncState, attempt: Attempt, ofOperations: obje
     ...ofOperations,
     ...(isVersionLost(state) && { atLeast: undefined, answered: undefined }),
   };
-  if (state.isFormerServer) {
-    const [token = after] = tracks.flatMap(({ resume }) => (resume.kind === 'token' ? resume.token : []));
-    return { query: syncDocument, variables: { ...shown, scopes: tracks.map(releasedInputOf), after: token } };
-  }
   const scopes = tracks.map((track) => inputOf(track, after, summaries.get(track.scope.key)?.summary));
   const rest = run === state.run ? { ...shown, name } : { isShown: false };
   return { query: modeDocument, variables: { mode: modeOf(state, attempt), scopes, after, ...rest } };
@@ -49,13 +45,13 @@ function modeOf(state: SyncState, { run, way }: Attempt): SyncMode {
 /** @param after the token of the request, which a scope need not repeat */
 export function inputOf(track: Track, after?: string, summary?: Summary): object {
   const { resume } = track;
-  const input = releasedInputOf(track);
+  const input = scopeInputOf(track);
   if (resume.kind === 'token') return resume.token === after ? input : { ...input, after: resume.token };
   return summary ? { ...input, summary } : { ...input, anew: true };
 }
 
 /** V18. A window that has grown since its token names its former size. */
-function releasedInputOf({ scope, resume }: Track): object {
+function scopeInputOf({ scope, resume }: Track): object {
   const { key, collection, where, orderBy } = scope;
   const first = sizeOf(scope);
   const hasGrown = resume.kind === 'token' && resume.size !== first;

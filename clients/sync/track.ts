@@ -50,7 +50,7 @@ export const bySummary = (differences = 0): Resume => ({ kind: 'summary', differ
 
 export const sizeOf = ({ size, first }: KeyedScope): number | undefined => size ?? first;
 
-export const byToken = (token: string, scope: KeyedScope): Resume => ({ kind: 'token', token, size: sizeOf(scope) });
+const byToken = (token: string, scope: KeyedScope): Resume => ({ kind: 'token', token, size: sizeOf(scope) });
 
 export const withPiece = (earlier: Pieces | undefined, change: ScopeChange): Pieces => ({
   change,

@@ -13,7 +13,7 @@ import {
   tracksOf,
   type Whole,
 } from './state.ts';
-import { bySummary, byToken, changed, interrupted, type Lane, shownTrack, type Track } from './track.ts';
+import { bySummary, changed, interrupted, type Lane, shownTrack, type Track } from './track.ts';
 
 /** A browser has six connections to a host. Further scopes share the next load. */
 const mostSideRuns = 3;
@@ -26,7 +26,6 @@ export const initialState = (whole: Whole, manifest: HashedManifest | undefined)
   left: [],
   whole,
   manifest,
-  isFormerServer: false,
   timesBehind: 0,
 });
 
@@ -55,7 +54,7 @@ export function wanted(state: SyncState, scopes: readonly KeyedScope[]): SyncSta
     byName.delete(nameOf(scope));
     if (asked === undefined) {
       if (isShown || lane === 'dormant') tracks.push({ ...track, lane: 'dormant' });
-      if (isOpen(state) && !state.isFormerServer && (lane === 'main' || lane === 'joining')) left.push(scope.key);
+      if (isOpen(state) && (lane === 'main' || lane === 'joining')) left.push(scope.key);
       else outdated.add(lane);
     } else if (lane === 'dormant' || asked.size !== scope.size) {
       const woken = isShown ? 'main' : 'waiting';
@@ -72,9 +71,8 @@ export function wanted(state: SyncState, scopes: readonly KeyedScope[]): SyncSta
     'waiting',
   );
   if (kind === 'idle') return reopened(moved(next, (track) => isFirstShown(track, next), 'main'));
-  const cannotAmend = state.isFormerServer || kind === 'refused';
   const isAdded = next.tracks.some(({ lane }) => lane === 'waiting');
-  const mustReopen = outdated.has('main') || outdated.has('joining') || (cannotAmend && isAdded);
+  const mustReopen = outdated.has('main') || outdated.has('joining') || (kind === 'refused' && isAdded);
   return mustReopen ? reopened(next) : scheduled(next);
 }
 
@@ -104,15 +102,14 @@ export function evicted(state: SyncState, name: ScopeName): SyncState {
 /** Begins the main subscription again. */
 export function reopened(state: SyncState, phase = firstPhaseOf(state)): SyncState {
   const run = state.lastRun + 1;
-  const next = { ...state, phase, run, lastRun: run };
-  return scheduled(state.isFormerServer ? withOneToken(next) : next);
+  return scheduled({ ...state, phase, run, lastRun: run });
 }
 
 function firstPhaseOf(state: SyncState): Phase {
   const { phase, manifest } = state;
   const isAtToken = ({ resume, pieces }: Track) => resume.kind === 'token' && pieces === undefined;
   const needsLoad = manifest === undefined || phase.kind === 'loading' || !tracksOf(state, state.run).every(isAtToken);
-  return { kind: needsLoad && !state.isFormerServer ? 'loading' : 'opening', loads: loadsIn(phase) };
+  return { kind: needsLoad ? 'loading' : 'opening', loads: loadsIn(phase) };
 }
 
 const loadsIn = (phase: Phase) => ('loads' in phase ? phase.loads : 0);
@@ -151,11 +148,6 @@ export function advanced(state: SyncState, run: number, { hasMore, isLast, token
   }
   const loads = loadsIn(state.phase);
   if (hasMore && isLast) return reopened(state, { kind: 'loading', loads });
-  if (hasMore && state.isFormerServer) {
-    const atToken = (track: Track) =>
-      track.lane === 'main' ? { ...track, resume: byToken(token, track.scope) } : track;
-    return { ...state, phase: { kind: 'receiving' }, tracks: state.tracks.map(atToken) };
-  }
   if (hasMore) return state.phase.kind === 'loading' ? state : { ...state, phase: { kind: 'receiving' } };
   const whole = { scopes: tracksOf(state, run).map(({ scope }) => scope), token, version };
   const awake = state.tracks.filter(({ lane }) => lane !== 'dormant');
@@ -169,7 +161,7 @@ export function lost(state: SyncState, run: number, refusal: RequestError | unde
   const own = tracksOf(state, run);
   const timesBehind = state.timesBehind + Number(refusal?.code === 'REPLICA_BEHIND');
   const tracks = state.tracks.map((track) => (own.includes(track) ? interrupted(track) : track));
-  const next = { ...state, tracks, timesBehind, isFormerServer: false };
+  const next = { ...state, tracks, timesBehind };
   if (isVersionLost(next) && !isVersionLost(state)) return reopened(withoutTokens(next));
   if (run !== state.run) return next;
   const phase = firstPhaseOf(next);
@@ -186,31 +178,8 @@ function withoutTokens(state: SyncState): SyncState {
 }
 
 /** The server has given a final error that is no scope's own. */
-export function refused(state: SyncState, error: RequestError): SyncState {
-  const lacksModes = error.code === 'GRAPHQL_VALIDATION_FAILED' || error.code === 'UNTRUSTED_DOCUMENT';
-  if (lacksModes && !state.isFormerServer) return reopened({ ...state, isFormerServer: true });
-  return reopened({ ...state, isFormerServer: false }, { kind: 'refused', error });
-}
-
-/** Release 0.2.0 has one subscription and one token for all scopes. Pieces that no such token covers are dropped. */
-function withOneToken(state: SyncState): SyncState {
-  const { whole } = state;
-  const next = moved(state, ({ lane }) => lane !== 'dormant', 'main');
-  const begun = tracksOf(next, next.run).filter(({ isShown, pieces }) => isShown || pieces);
-  const tokens = new Set(begun.map(({ resume }) => (resume.kind === 'token' ? resume.token : undefined)));
-  if (tokens.size <= 1 && !tokens.has(undefined)) return next;
-  const reset = ({ scope, lane, isShown }: Track): Track => {
-    const shown = whole.scopes.find(({ key }) => key === scope.key);
-    return {
-      scope,
-      lane,
-      isShown,
-      received: 0,
-      resume: shown && whole.token ? byToken(whole.token, shown) : { kind: 'start' },
-    };
-  };
-  return { ...next, tracks: next.tracks.map(reset) };
-}
+export const refused = (state: SyncState, error: RequestError): SyncState =>
+  reopened(state, { kind: 'refused', error });
 
 /** Gives the waiting scopes a load, if there is room for it. */
 function scheduled(state: SyncState): SyncState {

@@ -1,14 +1,7 @@
 /** JSON responses, and errors in the form of GraphQL errors, of all routes but /graphql. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { expectedUserHeader } from '../cookie-user.ts';
-import {
-  hiddenMessage,
-  RateLimitedError,
-  retryOf,
-  statusByCode,
-  TidelineError,
-  UnauthenticatedError,
-} from '../errors.ts';
+import { hiddenMessage, retryOf, statusByCode, TidelineError, UnauthenticatedError } from '../errors.ts';
 import type { Logger } from '../logger.ts';
 
 export function answerJson(response: ServerResponse, status: number, body: object): void {
@@ -48,7 +41,8 @@ export function answerThrown(response: ServerResponse, error: unknown, logger: L
   if (!isOurs) answerError(response, 'INTERNAL_SERVER_ERROR', hiddenMessage);
   else {
     if (statusByCode[error.code] === 503) response.setHeader('Retry-After', '1');
-    if (error instanceof RateLimitedError) response.setHeader('Retry-After', error.retryAfterSeconds);
+    const { retryAfterSeconds } = error.details;
+    if (typeof retryAfterSeconds === 'number') response.setHeader('Retry-After', retryAfterSeconds);
     if (error instanceof UnauthenticatedError) response.setHeader('WWW-Authenticate', 'Bearer');
     if (error instanceof UnauthenticatedError && isBehindPassword(response.req)) answerKeepingPassword(response, error);
     else answerError(response, error.code, error.message, error.details);

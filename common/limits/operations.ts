@@ -53,8 +53,8 @@ export const operationLimits = {
   clientClockMilliseconds: 3_000,
   /** A write that arrives later after its `writtenAt` has waited for the network, whatever `causality.online` says. */
   onlineWriteMilliseconds: 2_000,
-  /** The same for clients up to 0.3.0, which name no rows that the server has shown. So a slow network must fit. */
-  olderOnlineWriteMilliseconds: 15_000,
+  /** How long an outdated client waits between attempts: it costs little, and notices a rollback soon. */
+  upgradeRetrySeconds: 10,
   /** A24. The tokens, and the clients, of `causality.seen`: about one for each collection of an app. */
   seenItems: 32,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */

@@ -26,11 +26,7 @@ interface InputField {
   readonly description: string;
   readonly deprecationReason: string | undefined;
   readonly required: boolean;
-  readonly extensions?: typeof byKey;
 }
-
-/** The extensions of an input that released devices cannot run. See `byKeyMark`. */
-export const byKey = { isByKey: true };
 
 /**
  * Fields of an input type.
@@ -246,9 +242,6 @@ const orderFields = (builder: Builder, type: string, fields: Fields): readonly I
 
 const orderDescription = (_: FieldDefinition, name: string): string => `Sorts by ${name}.`;
 
-const byKeyIf = (kind: FieldDefinition['kind']) => (field: FieldDefinition) =>
-  field.kind === kind ? { extensions: byKey } : {};
-
 const incrementsDescription = 'Counters, with the numbers to add to them. Concurrent increments add up.';
 
 /** Adds `PersonIncrement`; undefined if there is no counter. */
@@ -256,20 +249,14 @@ export const documentIncrement = (builder: Builder, { type, fields }: Collection
   mapInput(builder, `${type}Increment`, incrementsDescription, incrementFields(builder, type, fields))?.();
 
 const incrementFields = (builder: Builder, type: string, fields: Fields): readonly InputField[] =>
-  inputFields(
-    type,
-    fields,
-    incrementDescription,
-    (field, nested) => {
-      if (field.kind === 'map') {
-        const own = incrementFields(builder, nested, field.fields);
-        return mapInput(builder, `${nested}Increment`, incrementsDescription, own);
-      }
-      if (!holds(field, 'counter')) return undefined;
-      return () => (field.kind === 'mapOf' ? 'JSON' : 'Float');
-    },
-    byKeyIf('mapOf'),
-  );
+  inputFields(type, fields, incrementDescription, (field, nested) => {
+    if (field.kind === 'map') {
+      const own = incrementFields(builder, nested, field.fields);
+      return mapInput(builder, `${nested}Increment`, incrementsDescription, own);
+    }
+    if (!holds(field, 'counter')) return undefined;
+    return () => (field.kind === 'mapOf' ? 'JSON' : 'Float');
+  });
 
 function incrementDescription({ kind }: FieldDefinition, name: string): string {
   if (kind === 'mapOf') return `The numbers to add, in the shape of ${name}. A missing key starts at 0.`;
@@ -289,17 +276,11 @@ export function documentMembers(
   types: SharedTypes,
 ) {
   const inputOf = (type: string, fields: Fields): (() => InputRefShape<NonNullable<unknown>>) | undefined => {
-    const own = inputFields(
-      type,
-      fields,
-      membersDescription,
-      (field, nested) => {
-        if (field.kind === 'map') return inputOf(nested, field.fields);
-        if (!takesChange(change, field)) return undefined;
-        return field.kind === 'setOf' ? valueType(field, nested, types) : (t) => t.listRef('String');
-      },
-      byKeyIf('json'),
-    );
+    const own = inputFields(type, fields, membersDescription, (field, nested) => {
+      if (field.kind === 'map') return inputOf(nested, field.fields);
+      if (!takesChange(change, field)) return undefined;
+      return field.kind === 'setOf' ? valueType(field, nested, types) : (t) => t.listRef('String');
+    });
     if (own.length === 0) return undefined;
     return mapInput(builder, types.takeName(nestedType(type, change)), membersDescriptions[change], own);
   };

@@ -13,7 +13,7 @@ import {
 } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import type { FieldEnum } from './document.ts';
-import { byKey, creationInput, documentIncrement, documentInput, documentMembers } from './inputs.ts';
+import { creationInput, documentIncrement, documentInput, documentMembers } from './inputs.ts';
 import type { CollectionTypes, SharedTypes } from './shared-types.ts';
 
 export function addMutations(
@@ -45,7 +45,6 @@ export function addMutations(
       ...(Object.values(definition.fields).some(hasKeys) && {
         removeKeys: t.arg.stringList({
           description: 'Keys to remove within fields, as keypaths: `size.width`, `prices["1.5"]`.',
-          extensions: byKey,
         }),
       }),
       ...(add && { add: t.arg({ type: add, description: 'Members to add to sets.' }) }),

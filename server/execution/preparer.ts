@@ -4,6 +4,7 @@ import { ForbiddenError } from '../../common/errors.ts';
 import { deviceDocuments } from '../../common/sync-documents.ts';
 import { appSchema, hidesGeneratedApi } from '../../schema/app-schema.ts';
 import { withDeclaredRoots } from '../../schema/own-schema.ts';
+import { checkNotOutdated } from '../operation/client-protocol.ts';
 import { isFromDevice } from '../operation/device.ts';
 import { withExactVariables } from '../operation/exact-variables.ts';
 import { checkLargeVariables } from '../operation/large-variables.ts';
@@ -44,6 +45,7 @@ export class Preparer {
     const { schema, documents, spending, rightsOf, isSchemaPublic } = this.#options;
     try {
       spending?.checkTime(request);
+      checkNotOutdated(request);
       const sent = documents.textOf(request);
       const isOne = this.#operations === this.#operationsOfUsers;
       const isWhole = isOne || this.#needsWholeSchema(request, sent, rightsOf(request.principal));

@@ -17,6 +17,7 @@ const refusals: ReadonlySet<string> = new Set([
   'UNAUTHENTICATED',
   'UNSUPPORTED_MEDIA_TYPE',
   'UNTRUSTED_DOCUMENT',
+  'UPGRADE_REQUIRED',
 ]);
 
 const headersByCode: Readonly<Record<string, Readonly<Record<string, string>>>> = {

@@ -11,6 +11,7 @@ import { answerError, answerThrown, errorCodes } from '../../common/http/answers
 import { httpLimits } from '../../common/limits/http.ts';
 import { drainLimits, shutdownLimits } from '../../common/limits/shutdown.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
+import { protocolIn } from '../../common/protocol.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
@@ -19,6 +20,7 @@ import { consoleHandler } from '../console/console.ts';
 import { graphiqlHandler } from '../graphiql/graphiql.ts';
 import type { Identification } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
+import { protocolRefusal } from '../operation/client-protocol.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publishFailure } from '../telemetry/failure-channel.ts';
 import { healthOf } from '../telemetry/health.ts';
@@ -323,8 +325,8 @@ export class Router {
       if (route.identity === 'admin' && !identity.isOpen && !sender.principal.isAdmin) {
         return refuse(new UnauthenticatedError(route.refusal), sender);
       }
-      const cutOff = route.identity === 'client' ? this.#options.execution.cutOffErrorFor(sender.principal) : undefined;
-      if (cutOff !== undefined) return answerRefusal(cutOff);
+      const unserved = route.identity === 'client' ? this.#whyUnserved(request, sender) : undefined;
+      if (unserved !== undefined) return answerRefusal(unserved);
       return route.answer(request, response, sender, cookieUser ? [...headers, cookieUserHeader, cookieUser] : headers);
     };
     const admit = ({ principal, cookie, cookieUser }: Identification) => {
@@ -336,6 +338,10 @@ export class Router {
     };
     const found = identity.identifySender(credentialsOf(request, this.#policy));
     return found instanceof Promise ? found.then(admit, refuse) : admit(found);
+  }
+
+  #whyUnserved(request: IncomingMessage, { principal }: Sender): TidelineError | undefined {
+    return protocolRefusal(protocolIn(request.headers.accept)) ?? this.#options.execution.cutOffErrorFor(principal);
   }
 
   /** Serves GraphiQL. If only the admin may open it, browsers ask their user for the password. */

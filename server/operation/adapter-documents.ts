@@ -1,6 +1,6 @@
 /**
  * W27. The documents that the adapters in clients/ send, to the letter, for servers that run only trusted ones. A text
- * that a release has sent stays here: its pages are still open, or cached, when the server is upgraded.
+ * that the previous protocol has stays here: its pages are still open, or cached, when the server is upgraded.
  */
 
 const variant = '{ value writtenAt replica }';
@@ -45,26 +45,6 @@ export const adapterCollectionDocuments: ReadonlySet<string> = new Set([
 }`,
 ]);
 
-/** From before the adapters had a list of their documents. No server trusts them. */
-const earlyDocuments: ReadonlySet<string> = new Set([
-  'subscription ($after: CausalToken) { document(collection: "any", id: "any", after: $after) { token } }',
-  `subscription ($collection: String!, $where: Filter) {
-  documents(collection: $collection, where: $where) { token }
-}`,
-  `query ($collection: String!, $where: Filter, $after: CausalToken, $first: Int) {
-  changes(collection: $collection, where: $where, after: $after, first: $first) {
-    initial documents { value } removed { _id } token hasMore
-  }
-}`,
-  `subscription (
-  $collection: String!, $where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken
-) {
-  documents(collection: $collection, where: $where, orderBy: $orderBy, first: $first, after: $after) {
-    initial inserted { node { value } } updated { node { value } } removed { _id } token
-  }
-}`,
-]);
-
 /** D11. Adapters use the generic API, also where users do not see it. */
 export const isOfAdapter = (query: string): boolean =>
-  adapterProbes.has(query) || adapterCollectionDocuments.has(query) || earlyDocuments.has(query);
+  adapterProbes.has(query) || adapterCollectionDocuments.has(query);

@@ -4,6 +4,7 @@ import { MessageType, type SubscribePayload } from 'graphql-ws';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import { checkIntegers, keepDigits } from '../../replica/values/json-text.ts';
 import type { InterceptedAnswer } from '../execution/interceptor.ts';
+import { protocolRefusal } from '../operation/client-protocol.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import type { WebSocketOutlet } from './outlet.ts';
@@ -12,6 +13,8 @@ import type { SessionOptions } from './session-options.ts';
 
 interface Received {
   readonly payload: SubscribePayload;
+  /** As `connection_init` names it. A page cannot read why a handshake failed, so each operation is refused instead. */
+  readonly protocol: unknown;
   /** The message, if JSON.parse may round a number in it. */
   readonly withManyDigits: string | undefined;
   /** The number of other operations on the socket. */
@@ -20,13 +23,15 @@ interface Received {
 
 /** The request, or why it is refused. */
 export function requestIn(
-  { payload, withManyDigits = '', running }: Received,
+  { payload, protocol, withManyDigits = '', running }: Received,
   { principal, client, visitor }: Pick<OperationRequest, 'principal' | 'client' | 'visitor'>,
   options: SessionOptions,
 ): OperationRequest | readonly GraphQLError[] {
   const { logger, address, isClosing } = options;
   if (isClosing()) return [requestError('this server is shutting down', 'STORE_UNAVAILABLE')];
   try {
+    const refusal = protocolRefusal(protocol);
+    if (refusal !== undefined) throw refusal;
     if (running >= socketLimits.subscriptionsPerSocket) {
       const problem = `a connection may run ${socketLimits.subscriptionsPerSocket} operations at once: open another, or complete some`;
       throw requestError(problem, 'BAD_REQUEST');

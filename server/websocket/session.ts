@@ -10,6 +10,7 @@ import type { WebSocket } from 'ws';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
+import { protocolParameter } from '../../common/protocol.ts';
 import type { Visitor } from '../../replica/presence/visitor.ts';
 import { hasManyDigits } from '../../replica/values/json-text.ts';
 import type { Intercept, Transport } from '../execution/interceptor.ts';
@@ -404,6 +405,7 @@ export class WebSocketSession implements Holder, Dismissible {
     const { principal, client } = this;
     const received = {
       payload,
+      protocol: this.context?.connectionParams?.[protocolParameter],
       withManyDigits: this.#withManyDigits,
       running: this.#executed.size + this.#connection.size,
     };

@@ -3,7 +3,6 @@ import { createClient } from 'graphql-ws';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { deprecationLimits } from '../../common/limits/inspection.ts';
-import { syncDocument } from '../../common/sync-documents.ts';
 import {
   collection,
   counter,
@@ -16,6 +15,7 @@ import {
   string,
 } from '../../definitions/language.ts';
 import type { Deprecation } from '../../resolvers/inspection.ts';
+import { syncByHand } from '../clients/device/sync/by-hand.ts';
 import { startRedis } from '../servers/redis.ts';
 import { clientOf } from '../servers/tideline.ts';
 import { SkippingClock } from './jobs/clock.ts';
@@ -117,7 +117,7 @@ it('names operations and clients, also devices and adapters, and leaves out the 
   await post(site, '/api/v1/replication/jobs/push', {
     rows: [{ newDocumentState: { _id: 'j', name: 'a', hours: 2 } }],
   });
-  await socket.iterate({ query: syncDocument, variables: { scopes } }).next();
+  await socket.iterate({ query: syncByHand, variables: { scopes } }).next();
 
   const users = (await listed(site)).flatMap(({ path, users }) =>
     users.map(({ kind, operation, client, version }) => [path, kind, operation, client, version]),

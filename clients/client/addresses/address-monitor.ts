@@ -134,6 +134,7 @@ export class AddressMonitor {
     if (signal.aborted) return false;
     const sentAt = performance.now();
     try {
+      // The probe names no protocol, as an outdated client would take every address for dead, and never learn why.
       const response = await fetch(probeUrl(href, 'ready'), {
         headers: { accept: 'application/json' },
         cache: 'no-store',

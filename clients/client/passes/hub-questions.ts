@@ -4,7 +4,7 @@ import { passLimits } from '../../../common/limits/passes.ts';
 import { type PassAnswer, passPath } from '../../../common/passes.ts';
 import { addressOf } from '../../connection/address.ts';
 import { probes } from '../../connection/documents.ts';
-import { type Fetch, parsed, post } from '../../connection/http.ts';
+import { type Fetch, namingProtocol, parsed, post } from '../../connection/http.ts';
 import { anySignal, timeoutSignal, unlessAborted } from '../../connection/signals.ts';
 
 export interface Asking {
@@ -32,7 +32,7 @@ async function ask({ fetch, signal }: Asking, { url, body, accessToken }: Questi
   const ended = anySignal([signal, timeoutSignal(passLimits.requestMilliseconds)]);
   try {
     const response = await post({
-      fetch: send,
+      fetch: namingProtocol(send),
       url: { href: url },
       body: JSON.stringify(body),
       accessToken,

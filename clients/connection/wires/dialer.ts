@@ -1,5 +1,6 @@
 /** W43. Chooses between a WebSocket and a tunnel, by what has worked on this network. */
 import { type Message, MessageType } from 'graphql-ws/client';
+import { presentProtocol, protocolParameter } from '../../../common/protocol.ts';
 import type { Address } from '../address.ts';
 import type { DeviceClock } from '../device-clock.ts';
 import { authorizationOf, type Fetch } from '../http.ts';
@@ -121,6 +122,7 @@ const greetingWith = (accessToken: string | undefined): Message => ({
   type: MessageType.ConnectionInit,
   payload: {
     ...(accessToken ? authorizationOf(accessToken) : { isVisitor: true }),
+    [protocolParameter]: presentProtocol,
     wantsTime: true,
     wantsPieces: true,
   },

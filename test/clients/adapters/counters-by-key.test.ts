@@ -61,7 +61,7 @@ it('an RxDB app whose schema lacks the mark undoes no increment, and is handed i
   const failing = vi
     .spyOn(app.browser, 'send')
     .mockImplementation((url, init) =>
-      url.includes('/push') ? Promise.reject(new TypeError('lost')) : send(url, init),
+      url.endsWith('/push') ? Promise.reject(new TypeError('lost')) : send(url, init),
     );
   await app.insert({ _id: 'other' });
   await world.pass(retryMilliseconds);

@@ -5,13 +5,14 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { fenceDocument } from '../../../common/fence-document.ts';
 import { patched } from '../../../common/json-patch.ts';
-import { amendmentDocument, modeDocument, syncDocument } from '../../../common/sync-documents.ts';
+import { amendmentDocument, modeDocument } from '../../../common/sync-documents.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';
 import { bearer } from '../../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { asAdmin, type Member, upsert } from '../adapters/members.ts';
 import { addBoard, boardsSite, expel, newMember, votesAt } from './site.ts';
 import { vote } from './site-app.ts';
+import { syncByHand } from './sync/by-hand.ts';
 
 let server: EmbeddedServer;
 beforeAll(async () => {
@@ -27,7 +28,7 @@ function sync({ token }: Member, variables: Record<string, unknown>, rows = new 
   const url = `${new URL(server.url).origin.replace('http', 'ws')}/graphql`;
   const socket = createClient({ url, webSocketImpl: WebSocket, connectionParams: bearer(token) });
   onTestFinished(() => socket.dispose());
-  const query = variables.amends ? amendmentDocument : variables.mode ? modeDocument : syncDocument;
+  const query = variables.amends ? amendmentDocument : variables.mode ? modeDocument : syncByHand;
   const events = socket.iterate<{ sync: Event }>({ query, variables });
   const next = async (): Promise<Event> => {
     const { data, errors } = (await events.next()).value;

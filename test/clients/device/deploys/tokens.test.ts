@@ -5,7 +5,6 @@ import { WebSocket } from 'ws';
 import { anonymous } from '../../../../access/principal.ts';
 import { rightsByRules } from '../../../../access/rules.ts';
 import { invariant } from '../../../../common/invariant.ts';
-import { syncDocument } from '../../../../common/sync-documents.ts';
 import { checkDefinitions } from '../../../../definitions/check.ts';
 import { defineCollections } from '../../../../definitions/language.ts';
 import type { ScopeChange } from '../../../../resolvers/sync/rows.ts';
@@ -16,6 +15,7 @@ import { openServer, type TestServer } from '../../../servers/tideline.ts';
 import type { Site } from '../../../world/site.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
+import { syncByHand } from '../sync/by-hand.ts';
 import { embeddedSettings } from './embedded.ts';
 import { additions, addTeam, alterations, type Change, release, remove, settings } from './releases.ts';
 
@@ -36,7 +36,7 @@ async function sync({ socketUrl: url }: TestServer, variables: Record<string, un
     webSocketImpl: WebSocket,
     connectionParams: bearer(await tokenOf({ sub: 'ann' })),
   });
-  const { value } = await socket.iterate({ query: syncDocument, variables }).next();
+  const { value } = await socket.iterate({ query: syncByHand, variables }).next();
   await socket.dispose();
   expect(value).toMatchObject({ data: { sync: { hasMore: false } } });
   return value.data.sync;

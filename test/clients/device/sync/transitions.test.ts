@@ -37,13 +37,12 @@ function served(before: SyncState, run: number, hasMore = false): SyncState {
 
 it('V37: ends live with just the wanted scopes, whatever has happened before', async () => {
   const names = fc.subarray(['a', 'b', 'c', 'd', 'e', 'f']);
-  const kinds = fc.constantFrom('want', 'want', 'grow', 'part', 'whole', 'whole', 'amend', 'lost', 'former', 'refused');
+  const kinds = fc.constantFrom('want', 'want', 'grow', 'part', 'whole', 'whole', 'amend', 'lost', 'refused');
   const steps = fc.array(fc.tuple(kinds, names, fc.nat()), { maxLength: 30, size: 'max' });
   const property = fc.property(names, steps, (first, drawn) => {
     let keys = 0;
     let wanted = first;
     const scopes = (size?: number) => wanted.map((collection) => ({ collection, key: `k${keys++}`, size }));
-    const error = (code: string) => new RequestError(finalErrors(code, ''));
     let state = transitions.wanted(transitions.initialState({ scopes: [], token: undefined }, undefined), scopes());
     for (const [kind, others, number] of drawn) {
       const run = runsOf(state).at(number % runsOf(state).length) ?? 0;
@@ -53,8 +52,8 @@ it('V37: ends live with just the wanted scopes, whatever has happened before', a
       else if (kind === 'part' || kind === 'whole') state = served(state, run, kind === 'part');
       else if (kind === 'amend') state = isOpen(state) ? transitions.amending(state) : state;
       else if (kind === 'lost') state = transitions.lost(state, run, undefined);
-      else state = transitions.refused(state, error(kind === 'former' ? 'GRAPHQL_VALIDATION_FAILED' : 'FORBIDDEN'));
-      expect(runsOf(state).length).toBeLessThanOrEqual(state.isFormerServer ? 1 : 4);
+      else state = transitions.refused(state, new RequestError(finalErrors('FORBIDDEN', '')));
+      expect(runsOf(state).length).toBeLessThanOrEqual(4);
     }
     for (let round = 0; round < 10; round += 1) state = served(state, runsOf(state).at(-1) ?? 0);
 
