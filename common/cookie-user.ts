@@ -12,7 +12,7 @@ export const visitorHeader = 'tideline-visitor';
 /** Of a user's request. It repeats `cookieAuthorization`, because a proxy may remove that header or need it itself. */
 export const expectedUserHeader = 'tideline-user';
 
-/** The type of a JSON body whose request names its user only in `expectedUserHeader`. Release 0.3.0 refuses it. */
+/** The type that clients of protocol 1 give to a JSON body if only `expectedUserHeader` names the request's user. */
 export const expectedUserJson = 'application/vnd.tideline+json';
 
 export const noCookieUser = 'none';

@@ -79,9 +79,8 @@ export class Endpoint {
       const { viewer } = await this.#ask<{ viewer?: { subject: unknown } }>(probes.viewer, accessToken);
       return userOf(viewer?.subject);
     } catch (error) {
-      // A server of an earlier release does not say if it runs only trusted documents.
-      const isBlocked = error instanceof BlockedError && error.code !== 'UNTRUSTED_DOCUMENT';
-      if (error instanceof RequestError && !error.isTemporary && !isBlocked) return userOf(undefined);
+      if (error instanceof RequestError && !error.isTemporary && !(error instanceof BlockedError))
+        return userOf(undefined);
       throw error;
     }
   }

@@ -154,16 +154,9 @@ function errorsIn(body: Body | undefined): readonly GraphQLAnswerError[] | undef
   return errors.some((error) => error?.extensions?.retry !== undefined) ? errors : undefined;
 }
 
-/** Preview 2 refuses every push of this adapter. The write must wait for a newer replica, and not be undone. */
-const isOfFormerRelease = ({ message, extensions }: GraphQLAnswerError): boolean =>
-  extensions?.code === 'BAD_USER_INPUT' &&
-  /^(the body|rows\.\d+): Unrecognized key: "(causality|settles)"$/.test(message);
-
 export function failureOf(url: Address, { ok, status, headers }: Response, body: Body | undefined): Error {
   const errors = errorsIn(body);
   const retryAfter = retryAfterIn(headers);
-  if (errors?.some(isOfFormerRelease))
-    return new RequestError(temporaryErrors('STORE_UNAVAILABLE', `${url.href} runs an older release: upgrade it`));
   if (errors !== undefined) {
     const isTurnedAway = ({ path, extensions }: GraphQLAnswerError) =>
       admissionCodes.has(extensions?.code) && path === undefined && extensions?.argument === undefined;

@@ -63,7 +63,7 @@ export const notReached = (url: Address, problem: string): BlockedError =>
     ),
   );
 
-/** For a key that is taken, it names a version that has the other request. Released servers name none. */
+/** For a key that is taken, it names a version that has the other request. */
 export function tokenOfError(error: unknown): string | undefined {
   const token = error instanceof RequestError && error.errors[0]?.extensions?.token;
   return typeof token === 'string' ? token : undefined;

@@ -3,7 +3,7 @@
 /** Ends with the first of the signals. End one of them after the work: until then, the others keep a listener. */
 export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
   // Node warns of many listeners on one signal, and its own function needs none.
-  if (typeof AbortSignal.any === 'function') return droppingListeners(AbortSignal.any([...signals]));
+  if (typeof AbortSignal.any === 'function') return AbortSignal.any([...signals]);
   const joined = new AbortController();
   const end = () => {
     for (const signal of signals) signal.removeEventListener('abort', end);
@@ -12,17 +12,6 @@ export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
   for (const signal of signals) signal.addEventListener('abort', end);
   if (signals.some(({ aborted }) => aborted)) end();
   return joined.signal;
-}
-
-/**
- * Node 20 keeps a joined signal in memory as long as it has a listener, even after its end, and with it the whole
- * client. A signal ends only once, so each listener can be dropped after its call.
- */
-function droppingListeners(signal: AbortSignal): AbortSignal {
-  const add = signal.addEventListener.bind(signal);
-  signal.addEventListener = (...[type, listener, options]: Parameters<typeof add>) =>
-    add(type, listener, { ...Object(options), once: true });
-  return signal;
 }
 
 export function timeoutSignal(milliseconds: number): AbortSignal {
@@ -37,7 +26,7 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw reasonOf(signal);
 }
 
-/** In Node 20, the read of a body may never settle if its request is aborted after the last byte has come. */
+/** Stops waiting for work that takes no signal, or may ignore it, as the body from an app's own `fetch` may. */
 export function unlessAborted<Value>(read: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {
     const abort = () => reject(reasonOf(signal));

@@ -69,7 +69,7 @@ export class SiteClock {
       // The header leaves out the fraction of its second.
       if (date !== undefined) measured = this.#device.measure(date + 500, sent);
     } catch (error) {
-      // A server of a former release has no stamps. That is no verdict on a write.
+      // A plugin may refuse the probe. That is no verdict on a write.
       if (!(error instanceof RequestError) || error instanceof BlockedError) throw error;
     }
     this.#reading = { stamp, user, at: this.#device.now(), measured };

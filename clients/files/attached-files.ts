@@ -1,7 +1,7 @@
 /** X42. No row tells of an erasure outside the scopes, so a device asks about the files that it has added. */
 import type { FileCache } from './file-cache.ts';
 import type { FileEntry } from './file-entries.ts';
-import { type FileRoute, isOfTideline } from './file-route.ts';
+import type { FileRoute } from './file-route.ts';
 import type { FileStore } from './file-store.ts';
 
 /** A round ends after so many files that stay. The next round goes on from there. */
@@ -9,11 +9,8 @@ const filesPerRound = 25;
 
 /** X46. @returns 0 if the file was never erased @throws if the server does not answer */
 export async function lastErasureAt(route: FileRoute, id: string): Promise<number> {
-  const answer = await route.send({ method: 'GET', path: `uploads/${id}` });
-  const { status, json, failure } = answer;
+  const { json, failure } = await route.send({ method: 'GET', path: `uploads/${id}` });
   if (typeof json?.lastErasure === 'number') return json.lastErasure;
-  // An earlier release erases nothing.
-  if (status === 404 && isOfTideline(answer)) return 0;
   throw failure();
 }
 

@@ -1,5 +1,4 @@
 /** The public types of `client.files`. docs/clients/files.md */
-import type { WithAdded } from '../../common/added-members.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Store } from '../connection/store.ts';
 
@@ -53,15 +52,8 @@ export interface FileInfo {
   readonly error: RequestError | undefined;
 }
 
-interface AddedMembers {
-  /** Holds all uploads and downloads in all tabs, until `resume` or until the last tab closes. */
-  pause(): void;
-  /** Lets the transfers go on from where they were. */
-  resume(): void;
-}
-
 /** Each method rejects with a RequestError, unless a signal has cancelled it. */
-export interface Files extends WithAdded<AddedMembers, 'pause' | 'resume'> {
+export interface Files {
   readonly status: Store<FilesStatus>;
   /** Stores a file on the device, and uploads it when it can. @returns the id for an attachment field */
   add(content: Blob | Uint8Array, options?: AddOptions): Promise<{ readonly id: string }>;
@@ -74,4 +66,8 @@ export interface Files extends WithAdded<AddedMembers, 'pause' | 'resume'> {
   watch(id: string, listener: (info: FileInfo) => void): () => void;
   /** Deletes the device's copy. Rejects if the server lacks the file, unless `force` is set. */
   evict(id: string, options?: { readonly force?: boolean }): Promise<void>;
+  /** Holds all uploads and downloads in all tabs, until `resume` or until the last tab closes. */
+  pause(): void;
+  /** Lets the transfers go on from where they were. */
+  resume(): void;
 }

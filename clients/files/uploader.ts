@@ -243,7 +243,7 @@ export class Uploader {
     if (sent === 0) throw new Error('the server loses the upload');
   }
 
-  /** X48. If an earlier release or a proxy refuses the request, the upload is left to expire. */
+  /** X48. If a proxy refuses the request, the upload is left to expire. */
   async #discard(id: string, documents: readonly DocumentName[], token: string | undefined): Promise<void> {
     const { store, cache } = this.#options;
     const isUnused = () => !cache.named.has(id) && !cache.inRows.has(id);

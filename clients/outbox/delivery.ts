@@ -32,7 +32,6 @@ import {
   endsOperation,
   isKeyTaken,
   isReplicaBehind,
-  isSeenUnknown,
   isUntried,
   leaseMilliseconds,
   mayHaveCounted,
@@ -95,7 +94,6 @@ export class Delivery {
   #generation: number;
   /** Whether an attempt may be on its way. Only a late request has a single sender, which can rule that out. */
   #isInDoubt: boolean;
-  #sendsSeen = true;
   /** Until this time, no attempt can have gone unanswered: none has failed, and no other tab has sent one. */
   #aloneUntil: number;
 
@@ -114,10 +112,6 @@ export class Delivery {
     const { request, isOwnerUnknown = false, user } = this.#late ?? this.#write;
     if (request === undefined) return undefined;
     const answer = await this.#post(request);
-    if (answer instanceof RequestError && isSeenUnknown(answer) && this.#sendsSeen) {
-      this.#sendsSeen = false;
-      return await this.run(isJoined);
-    }
     if (answer instanceof RequestError && isKeyTaken(answer)) {
       const fenced = await this.#fence(verdictOnTakenKey(answer));
       if (fenced !== 'fenced') return fenced;
@@ -223,9 +217,13 @@ export class Delivery {
       if (verdict !== undefined) ended.abort();
       throwIfAborted(signal);
     };
-    const seen = () => (this.#sendsSeen ? options.seen(client) : undefined);
     const json = () => {
-      const writer = { client, seen: causality && seen(), after: options.after?.(), ...options.whileConnected() };
+      const writer = {
+        client,
+        seen: causality && options.seen(client),
+        after: options.after?.(),
+        ...options.whileConnected(),
+      };
       // The input types of the adapters' pushes have no such member.
       const order = isOperation(request) ? this.#write.made.last : undefined;
       return bodyOf(request, clock, { ...writer, order });

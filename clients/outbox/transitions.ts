@@ -178,9 +178,5 @@ export const endsOperation = (error: RequestError, failures: number): boolean =>
 export const isReplicaBehind = (error: unknown): boolean =>
   error instanceof RequestError && error.code === 'REPLICA_BEHIND';
 
-/** Release 0.1.0 does not know `causality.seen`. */
-export const isSeenUnknown = ({ code, message }: RequestError): boolean =>
-  code === 'BAD_USER_INPUT' && message.endsWith('Unrecognized key: "seen"');
-
 /** Whether another request has counted under the key: a fence, or the same write in the words of another release. */
 export const isKeyTaken = ({ code }: RequestError): boolean => code === 'IDEMPOTENCY_MISMATCH';

@@ -1,6 +1,5 @@
 /** The entry `tideline/react`: hooks for the state of synchronization, for drafts, conflicts, presence and files. */
 import { useEffect, useMemo, useRef, useSyncExternalStore } from 'react';
-import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Conflict, ConflictsById, SyncStatus } from '../connection/status.ts';
@@ -41,7 +40,7 @@ export function useSyncStatus<Row>({ status }: { readonly status: Store<SyncStat
   return useSyncExternalStore(status.subscribe, status.get, () => (status.get().unsent ? noClientStatus : noStatus));
 }
 
-type ConflictSource = WithAdded<{ readonly conflicts: Store<ConflictsById> }, 'conflicts'>;
+type ConflictSource = { readonly conflicts: Store<ConflictsById> };
 
 /** The conflicts of one row. Those of other rows cause no render. */
 export function useConflicts({ conflicts }: ConflictSource, id: string | undefined): readonly Conflict[] {

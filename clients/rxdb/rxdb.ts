@@ -145,17 +145,14 @@ export function replicateTideline<Collection extends RxCollection>(
   let isAsked = false;
   const step = async () => {
     await owner.load();
-    // Tabs that still run a former release know only this lock.
-    await exclusively(`${database.name} ${replicationIdentifier}`, async () => {
-      await ledger.load(owner.takeovers);
-      if (isAsked) receiving.restart();
-      isAsked = false;
-      await synchronize({ sending, receiving, placeholders, isPaused });
-      const { push, postponed } = ledger.progress;
-      // Another replication of the collection may still have to send a removal.
-      const running = REPLICATION_STATE_BY_COLLECTION.get(collection)?.filter((one) => !one.isStopped());
-      if (push === null && postponed.length === 0 && running?.length === 1) await copy.purge();
-    });
+    await ledger.load(owner.takeovers);
+    if (isAsked) receiving.restart();
+    isAsked = false;
+    await synchronize({ sending, receiving, placeholders, isPaused });
+    const { push, postponed } = ledger.progress;
+    // Another replication of the collection may still have to send a removal.
+    const running = REPLICATION_STATE_BY_COLLECTION.get(collection)?.filter((one) => !one.isStopped());
+    if (push === null && postponed.length === 0 && running?.length === 1) await copy.purge();
   };
   const replicationIdentifier = `tideline ${name} ${JSON.stringify(where ?? {})}`;
   const replication: State = replicateRxCollection<unknown, unknown>({

@@ -7,8 +7,7 @@ import { joinTabs } from '../storage/tabs.ts';
 
 interface Report extends Pick<SyncStatus, 'isConnected' | 'loading'> {
   readonly errors: readonly GraphQLAnswerError[] | undefined;
-  /** Released adapters do not tell it. */
-  readonly identifier?: string;
+  readonly identifier: string;
 }
 
 export interface TabsOptions {
@@ -43,7 +42,7 @@ export function shareStatus({ database, connection, name, identifier, status, cl
   const hear = (data: Report | 'ask'): void => {
     if (data === 'ask') tell(true);
     if (data === 'ask' || isLeader) return;
-    const errors = data.errors ?? ((data.identifier ?? identifier) === identifier ? undefined : otherFilter);
+    const errors = data.errors ?? (data.identifier === identifier ? undefined : otherFilter);
     told.set({ loading: data.loading, error: errors && new RequestError(errors) });
     statusOf(connection).setConnected(data.isConnected);
   };

@@ -28,7 +28,7 @@ import {
 } from './state.ts';
 import type { StoredLoad } from './stored-load.ts';
 import { withRemovedIds } from './summaries.ts';
-import { type Attempt, inputOf, requestOf, type Way } from './sync-request.ts';
+import { type Attempt, inputOf, variablesOf, type Way } from './sync-request.ts';
 import { type AskedSync, runSync } from './sync-run.ts';
 import { changesIn } from './track.ts';
 import * as transitions from './transitions.ts';
@@ -256,7 +256,10 @@ export class SyncReader {
       isFirst = false;
       await stored;
     };
-    return { ...requestOf(this.#state, attempt, isMain ? { mutations, ...inclusions.ask() } : undefined), take };
+    return {
+      variables: variablesOf(this.#state, attempt, isMain ? { mutations, ...inclusions.ask() } : undefined),
+      take,
+    };
   }
 
   async #summariesOf(run: number, signal: AbortSignal): Promise<Attempt['summaries']> {

@@ -1,5 +1,4 @@
 /** The request that a state of the sync asks for. Pure. */
-import { modeDocument } from '../../common/sync-documents.ts';
 import type { SyncMode } from '../../resolvers/sync/rows.ts';
 import type { Summary } from '../../resolvers/sync/summary.ts';
 import { isLoad, isVersionLost, type SyncState, tracksOf } from './state.ts';
@@ -7,11 +6,6 @@ import type { Summarised } from './summaries.ts';
 import { sizeOf, type Track } from './track.ts';
 
 export type Way = 'http' | 'socket';
-
-export interface SyncRequest {
-  readonly query: string;
-  readonly variables: object;
-}
 
 export interface Attempt {
   readonly run: number;
@@ -23,7 +17,7 @@ export interface Attempt {
 }
 
 /** @param ofOperations the arguments about the device's mutations, for the main subscription */
-export function requestOf(state: SyncState, attempt: Attempt, ofOperations: object | undefined): SyncRequest {
+export function variablesOf(state: SyncState, attempt: Attempt, ofOperations: object | undefined): object {
   const { run, name, summaries } = attempt;
   const tracks = tracksOf(state, run);
   const after = state.whole.token;
@@ -34,7 +28,7 @@ export function requestOf(state: SyncState, attempt: Attempt, ofOperations: obje
   };
   const scopes = tracks.map((track) => inputOf(track, after, summaries.get(track.scope.key)?.summary));
   const rest = run === state.run ? { ...shown, name } : { isShown: false };
-  return { query: modeDocument, variables: { mode: modeOf(state, attempt), scopes, after, ...rest } };
+  return { mode: modeOf(state, attempt), scopes, after, ...rest };
 }
 
 function modeOf(state: SyncState, { run, way }: Attempt): SyncMode {

@@ -3,6 +3,7 @@
  * V34. A load takes a compressed request of its own. It takes the socket only where such requests do not pass.
  */
 import { ignore } from '../../common/ignore.ts';
+import { modeDocument } from '../../common/sync-documents.ts';
 import { bulkOf } from '../connection/bulk.ts';
 import type { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
@@ -12,9 +13,10 @@ import { RateLimit, Refusals } from '../connection/retry-after.ts';
 import { anySignal, timeoutSignal } from '../connection/signals.ts';
 import type { User } from '../connection/users.ts';
 import type { SyncEvent } from './state.ts';
-import type { SyncRequest, Way } from './sync-request.ts';
+import type { Way } from './sync-request.ts';
 
-export interface AskedSync extends SyncRequest {
+export interface AskedSync {
+  readonly variables: object;
   /** Resolves when the next event may come. */
   take(event: SyncEvent): Promise<void>;
 }
@@ -69,7 +71,7 @@ export async function runSync(run: SyncRun): Promise<void> {
 
 async function overHttp(run: SyncRun, refusals: Refusals): Promise<'advanced' | 'silent' | 'refused' | 'unavailable'> {
   const { connection, user, signal, waiting } = run;
-  const { take, ...request } = await run.ask('http');
+  const { take, variables } = await run.ask('http');
   let hasAdvanced = false;
   const next = ({ sync }: SyncData) => {
     hasAdvanced ||= sync.changes.some(({ rows, patches, removed }) => rows ?? patches ?? removed);
@@ -77,7 +79,11 @@ async function overHttp(run: SyncRun, refusals: Refusals): Promise<'advanced' | 
     return take(sync);
   };
   try {
-    const outcome = await bulkOf(connection).run({ ...request, extensions }, next, { user, signal, waiting });
+    const outcome = await bulkOf(connection).run({ query: modeDocument, variables, extensions }, next, {
+      user,
+      signal,
+      waiting,
+    });
     if (outcome === 'unavailable') return outcome;
     if (!hasAdvanced) run.lost(undefined);
   } catch (error) {
@@ -110,9 +116,8 @@ async function overSocket(run: SyncRun): Promise<boolean> {
     run.lost(refusal);
     if (!run.needsSocket() && refusal === undefined) ended.abort();
   };
-  // Each attempt names its document, as it may reach another release.
-  const members = () => ({ query: asked?.query, extensions });
-  await connection.follow('', variables, next, anySignal([run.signal, ended.signal]), {
+  const members = () => ({ extensions });
+  await connection.follow(modeDocument, variables, next, anySignal([run.signal, ended.signal]), {
     user,
     lost,
     waiting,

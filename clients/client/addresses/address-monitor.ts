@@ -43,7 +43,7 @@ export class AddressMonitor {
   /** Set while a probe is under way. */
   #probing: AbortController | undefined;
   #resting = new AbortController();
-  /** Undefined until the server has answered. A server of release 0.3.0 does not tell, and counts as a hub. */
+  /** Undefined until the server has answered. */
   site: SiteKind | undefined;
 
   constructor(options: MonitorOptions) {

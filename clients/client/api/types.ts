@@ -1,6 +1,5 @@
 /** The public types of the device client. */
 import type { DocumentNode, GraphQLFormattedError } from 'graphql';
-import type { WithAdded } from '../../../common/added-members.ts';
 import type { Connection, ConnectionOptions } from '../../connection/connection.ts';
 import type { ConflictsById, RefusedWrite, SyncStatus, UnsentOperation } from '../../connection/status.ts';
 import type { Store } from '../../connection/store.ts';
@@ -98,7 +97,10 @@ export interface LostRows {
   readonly dismiss: () => Promise<void>;
 }
 
-interface AddedStatus {
+export interface ClientStatus extends SyncStatus {
+  readonly refused: readonly RefusedOperation[];
+  /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
+  readonly lastSyncedAt?: number | undefined;
   /** The waiting mutations, oldest first. */
   readonly unsent: readonly UnsentOperation[];
   /** Confirmed rows that the site has lost, as in a restore. Each entry stays until it is dismissed. */
@@ -107,14 +109,6 @@ interface AddedStatus {
   readonly storage: 'ready' | 'opening' | 'unavailable';
   /** The address in use, as the option `url` gives it. */
   readonly url: string;
-}
-
-export interface ClientStatus
-  extends Omit<SyncStatus, 'unsent'>,
-    WithAdded<AddedStatus, 'lost' | 'unsent' | 'storage' | 'url'> {
-  readonly refused: readonly RefusedOperation[];
-  /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
-  readonly lastSyncedAt?: number | undefined;
 }
 
 /** What `autoSync` may keep for one user. The least recently used queries go first. */
@@ -180,28 +174,7 @@ export interface ClientOptions<Collections = AnyCollections> extends Omit<Connec
   readonly log?: Log | undefined;
 }
 
-interface AddedMembers<Collections> {
-  /** For `useConflicts`. A row is named by its global `id`, or by an `_id` that no other collection has. */
-  readonly conflicts: Store<ConflictsById>;
-  /** Resolves once all that a query needs offline is stored. @throws {RequestError} it does not fit, or is invalid */
-  preload<Variables = Fields>(
-    document: Document<unknown, Variables>,
-    variables?: NoInfer<Variables>,
-    options?: OperationOptions,
-  ): Promise<void>;
-  /**
-   * Forgets a document on this device, with the kept queries that read it.
-   * @returns false if a declared scope, a watch or an unsent mutation needs the document
-   */
-  evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
-  /** Call it after a sign-in or sign-out. Resolves once the device has changed over. Offline, the user stays. */
-  checkUser(): Promise<void>;
-  /** Tells what the device holds, and why the server answers a watch. */
-  inspect(): Promise<Inspection>;
-}
-
-export interface Client<Collections = AnyCollections>
-  extends WithAdded<AddedMembers<Collections>, 'conflicts' | 'preload' | 'evict' | 'inspect' | 'checkUser'> {
+export interface Client<Collections = AnyCollections> {
   /** For presence and Yjs. */
   readonly connection: Connection;
   readonly status: Store<ClientStatus>;
@@ -231,6 +204,23 @@ export interface Client<Collections = AnyCollections>
   clear(): Promise<void>;
   /** Calls the listener when this client's `clear` begins, so that a cache can drop the user's data. */
   onClear(listener: () => void): void;
+  /** For `useConflicts`. A row is named by its global `id`, or by an `_id` that no other collection has. */
+  readonly conflicts: Store<ConflictsById>;
+  /** Resolves once all that a query needs offline is stored. @throws {RequestError} it does not fit, or is invalid */
+  preload<Variables = Fields>(
+    document: Document<unknown, Variables>,
+    variables?: NoInfer<Variables>,
+    options?: OperationOptions,
+  ): Promise<void>;
+  /**
+   * Forgets a document on this device, with the kept queries that read it.
+   * @returns false if a declared scope, a watch or an unsent mutation needs the document
+   */
+  evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
+  /** Call it after a sign-in or sign-out. Resolves once the device has changed over. Offline, the user stays. */
+  checkUser(): Promise<void>;
+  /** Tells what the device holds, and why the server answers a watch. */
+  inspect(): Promise<Inspection>;
 }
 
 /** What the adapters of GraphQL libraries need, whatever the collections are. */

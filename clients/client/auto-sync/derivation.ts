@@ -55,7 +55,6 @@ export class Derivation implements DerivedScopes {
       changed,
       valuesOf: (key) => autoSync.valuesOf(key),
       surveyed: (key) => autoSync.changeListener(key),
-      hasOlderTab: () => kept.hasOlderTab,
     });
     this.#host = host;
     this.#autoSync = autoSync;
@@ -222,16 +221,12 @@ export class Derivation implements DerivedScopes {
     return true;
   }
 
-  /**
-   * The rows of a preload show before the leader has found out whether they fit the budget. Offline nothing is dropped,
-   * and a leader of an older release confirms nothing.
-   */
+  /** The rows of a preload show before the leader has found out whether they fit the budget. Offline nothing is dropped. */
   #awaitsLeader(key: string, request: ClientRequest): boolean {
     const { reader, connection } = this.#host;
-    const { hasOlderTab, hasOtherTab } = this.#kept;
     if (this.#preloads.get(key)?.state !== 'pending' || this.verdictOn(request) !== 'synced') return false;
     if (reader) return reader.isLive && !this.#planner.ready.has(key);
-    return hasOtherTab && !hasOlderTab && connection.status.get().isConnected;
+    return this.#kept.hasOtherTab && connection.status.get().isConnected;
   }
 
   #countLoading(change: number): void {

@@ -4,7 +4,7 @@ import { sha256Hex } from '../../../common/sha256.ts';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import { Lock } from '../../connection/lock.ts';
 import { newKey } from '../../connection/random.ts';
-import { finalErrors, type GraphQLAnswerError } from '../../connection/request-error.ts';
+import type { GraphQLAnswerError } from '../../connection/request-error.ts';
 import type { IdRead } from '../../device/reads.ts';
 import { sameJson } from '../../device/results.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
@@ -32,12 +32,10 @@ interface TabMessage {
   readonly tab: string;
   readonly inUse: readonly string[];
   readonly changes?: readonly (readonly [key: string, query: StoredQuery | undefined])[];
-  /** Older tabs read only this. It also lists the queries whose scopes they would not recognize. */
-  readonly failures?: Failures | undefined;
-  /** Takes the place of `failures`. */
+  /** Tabs of 0.4.0 know the failures by this name. */
   readonly actualFailures?: Failures | undefined;
-  /** A tab of an older release leaves this out. */
-  readonly combinesRanges?: true;
+  /** Without it, a tab of 0.4.0 would take this one for older, and as the leader would not load all that it needs. */
+  readonly combinesRanges: true;
   /** Asks the other tabs what they use. */
   readonly isNew?: true;
 }
@@ -57,8 +55,6 @@ const announcementMilliseconds = 30_000;
 
 /** A killed tab cannot end its uses, so they expire. A browser runs the timers of a hidden tab only once a minute. */
 const leaseMilliseconds = 150_000;
-
-const unrecognized = finalErrors('PAYLOAD_TOO_LARGE', 'autoSync: this page is too old for so many ranges: reload it');
 
 const hashOfText = memoized(({ loc }: ClientRequest['document']) => sha256Hex(loc?.source.body ?? ''));
 
@@ -83,9 +79,8 @@ export class KeptQueries {
   failures: Failures = {};
   /** Whether the stored queries have been read. */
   isLoaded = false;
-  /** Whether this tab has ever heard another one, and one of an older release. */
+  /** Whether this tab has ever heard another one. */
   hasOtherTab = false;
-  hasOlderTab = false;
   readonly #options: KeptQueriesOptions;
   readonly #tab = newKey();
   readonly #tell: TellTabs<TabMessage>;
@@ -94,7 +89,6 @@ export class KeptQueries {
   readonly #otherTabs = new Map<string, { readonly inUse: ReadonlySet<string>; readonly until: number }>();
   readonly #unsaved = new Set<string>();
   readonly #storageCalls = new Lock();
-  #unrecognizedKeys: readonly string[] = [];
   /** False while another tab may have other failures, because it is new or has them from a former leader. */
   #areFailuresShared = false;
   /** The keys that other tabs have changed since a read began, whose result may be older. */
@@ -182,15 +176,11 @@ export class KeptQueries {
     this.#save(...keys);
   }
 
-  /** @param unrecognizedKeys the synced queries for which an older tab must not wait */
-  setFailures(actualFailures: Failures, unrecognizedKeys = this.#unrecognizedKeys): void {
-    const isSame = sameJson([actualFailures, unrecognizedKeys], [this.failures, this.#unrecognizedKeys]);
-    if (isSame && this.#areFailuresShared) return;
+  setFailures(failures: Failures): void {
+    if (this.#areFailuresShared && sameJson(failures, this.failures)) return;
     this.#areFailuresShared = true;
-    const failures = { ...Object.fromEntries(unrecognizedKeys.map((key) => [key, unrecognized])), ...actualFailures };
-    this.failures = actualFailures;
-    this.#unrecognizedKeys = unrecognizedKeys;
-    this.#announce({ failures, actualFailures });
+    this.failures = failures;
+    this.#announce({ actualFailures: failures });
     this.#options.changed();
   }
 
@@ -238,15 +228,14 @@ export class KeptQueries {
     if (silent.some(([, { inUse }]) => inUse.size > 0)) this.#options.changed();
   }
 
-  #announce(more: Omit<TabMessage, 'tab' | 'inUse'>): void {
+  #announce(more: Omit<TabMessage, 'tab' | 'inUse' | 'combinesRanges'>): void {
     this.#tell({ tab: this.#tab, inUse: [...this.#uses.keys()], combinesRanges: true, ...more });
   }
 
-  #hear({ tab, inUse, changes = [], failures, actualFailures, combinesRanges, isNew }: TabMessage): void {
+  #hear({ tab, inUse, changes = [], actualFailures, isNew }: TabMessage): void {
     this.#otherTabs.set(tab, { inUse: new Set(inUse), until: performance.now() + leaseMilliseconds });
     this.hasOtherTab = true;
-    this.hasOlderTab ||= !combinesRanges;
-    this.failures = actualFailures ?? failures ?? this.failures;
+    this.failures = actualFailures ?? this.failures;
     if (isNew) {
       this.#announce({});
       this.#areFailuresShared = false;

@@ -69,11 +69,8 @@ interface Situation {
 /** From this share of its scopes on, a device merges any two. */
 const crowdedShare = 0.8;
 
-/**
- * Up to so many ranges, and so many pages of ranges, each has a scope of its own. A tab of an older release does not
- * recognize its needs in a combined scope, so beside such a tab the device combines as late as it can.
- */
-const fewRanges = { all: 6, windows: 24, besideOlderTab: 50 };
+/** Up to so many ranges, and so many pages of ranges, each has a scope of its own. */
+const fewRanges = { all: 6, windows: 24 };
 
 export class Planner {
   /** Whether the device has all that its queries need, or cannot get it. */
@@ -174,7 +171,7 @@ export class Planner {
     if (isComplete) this.#leaveOut(situation);
     const { isIdle, oversized } = this.#arrange(situation, isComplete, hasAll);
     const hasFallenBack = this.#tooWide.size > tooWideCount;
-    this.#report(admission.admitted, loaded);
+    this.#report(admission.admitted);
     this.ready = new Set(isComplete ? this.#readyAmong(admission.admitted, met) : []);
     this.isSettled = hasAll && isIdle && !hasFallenBack;
     if (hasFallenBack) changed();
@@ -212,14 +209,14 @@ export class Planner {
   }
 
   #assess(): Situation {
-    const { host, kept, budget } = this.#options;
+    const { host, budget } = this.#options;
     const held = this.#held();
     const room = Math.max(0, syncLimits.scopes - host.declaredScopes.length);
     this.#readmit();
     const surveyed = ranked(this.#candidates(), budget);
     const ranges = countRanges(surveyed);
     // Declared scopes may leave little room.
-    const few = (usual: number) => ((kept.hasOlderTab ? fewRanges.besideOlderTab : usual) * room) / syncLimits.scopes;
+    const few = (usual: number) => (usual * room) / syncLimits.scopes;
     const combinesRanges = ranges.all > few(fewRanges.all);
     this.#widened.clear();
     const candidates = ranges.windows > few(fewRanges.windows) ? this.#widen(surveyed, held) : surveyed;
@@ -377,7 +374,7 @@ export class Planner {
   }
 
   /** Tells all tabs which queries get no scopes, so that none of them waits for these. */
-  #report(admitted: readonly Candidate[], loaded: readonly HeldScope[]): void {
+  #report(admitted: readonly Candidate[]): void {
     const { kept, surveys } = this.#options;
     const failures: Record<string, Errors> = {};
     for (const { key, needs } of this.#refused.size > 0 ? admitted : []) {
@@ -385,14 +382,7 @@ export class Planner {
       if (errors && !surveys.known.get(key)?.isMet) failures[key] = errors;
     }
     for (const [key, { errors }] of this.#excluded) failures[key] = errors;
-    kept.setFailures(failures, kept.hasOlderTab ? this.#unrecognized(loaded) : []);
-  }
-
-  /** The keys of the queries whose needs an older tab would await for ever, because only combined scopes meet them. */
-  #unrecognized(loaded: readonly HeldScope[]): readonly string[] {
-    const recognized = needsMetBy(loaded.filter(({ needs }) => needs.length === 1));
-    const surveys = [...this.#options.surveys.known];
-    return surveys.filter(([, { isMet, needs }]) => isMet && !recognized.hasAll(needs)).map(([key]) => key);
+    kept.setFailures(failures);
   }
 }
 

@@ -24,8 +24,6 @@ export interface SurveysOptions {
   changed(): void;
   /** Is called for each query that is new, or whose result may have changed. */
   surveyed(key: string): void;
-  /** An older leader would never load what the spare rows of a range need. */
-  hasOlderTab(): boolean;
 }
 
 export class Surveys {
@@ -38,7 +36,6 @@ export class Surveys {
   #scopes: ShownState['scopes'] = [];
   /** Differs whenever the scopes provide something else. */
   #fingerprint = '';
-  #includesSpareRows = true;
 
   constructor(options: SurveysOptions) {
     this.#options = options;
@@ -50,8 +47,7 @@ export class Surveys {
     const { request, documents } = query;
     for (let { engine } = shown; engine && !this.isCurrent(key, query); { engine } = shown) {
       const values = valuesOf(key);
-      const run: typeof surveyOf = (ground, plan, rows) =>
-        surveyOf(ground, plan, rows, { includesSpareRows: this.#includesSpareRows, values });
+      const run: typeof surveyOf = (ground, plan, rows) => surveyOf(ground, plan, rows, { values });
       const survey = yield* engine.survey(request, documents, run);
       if (engine === shown.engine) this.#take(key, { ...survey, documents, values });
     }
@@ -73,11 +69,7 @@ export class Surveys {
 
   /** Finds the surveys that the changes since the last call have outdated. */
   invalidate(): void {
-    const { shown, hasOlderTab } = this.#options;
-    if (this.#includesSpareRows && hasOlderTab()) {
-      this.#includesSpareRows = false;
-      this.#current.clear();
-    }
+    const { shown } = this.#options;
     const changes = shown.engine?.takeChanges();
     if (changes === undefined || (changes.isEmpty && shown.scopes === this.#scopes)) return;
     const hasOtherScopes = this.#takeScopes(shown.scopes);

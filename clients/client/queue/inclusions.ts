@@ -51,7 +51,7 @@ export class Inclusions {
   #asked: ReadonlySet<string> = new Set();
   /** The accepted operations that no version of this sync includes yet, in their order. */
   #answered: readonly AnsweredWrite[] = [];
-  /** The tokens whose history the site has lost. Undefined if the server is too old to tell. */
+  /** The tokens whose history the site has lost. */
   #unreachable: SyncEvent['unreachable'];
   /** The tokens whose writes only a linked site has so far (V170). */
   #awaitedTokens: ReadonlySet<string> = new Set();
@@ -159,16 +159,13 @@ export class Inclusions {
 
   /** Decides about the accepted operations that a version does not name, and hands back the lost ones. */
   #takeUnnamed(version: string, shown: ReadonlySet<string>, expired: ReadonlySet<string>): Record<Fate, OutboxWrite[]> {
-    const last = this.#answered.at(-1)?.write;
     const fates: Record<Fate, OutboxWrite[]> = { present: [], awaited: [], lost: [] };
     for (const answered of this.#answered) {
       const { write } = answered;
       if (!shown.has(write.key)) fates[this.#fateOf(answered, version, expired.has(write.key))].push(write);
     }
     this.#startsOver = false;
-    // An older server waits only for the last operation. An earlier one stays accepted, so the sync opens again.
-    const mayBeLate = this.#unreachable === undefined && fates.lost.at(-1) !== last;
-    if (!mayBeLate) this.#handBack(fates.lost);
+    this.#handBack(fates.lost);
     return fates;
   }
 

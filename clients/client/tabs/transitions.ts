@@ -18,7 +18,7 @@ const mostMissedPings = 3;
 
 export type Role = 'undecided' | 'follower' | 'leader';
 
-/** The messages about the lead. Tabs of 0.2.0 and 0.3.0 send and expect exactly these strings. */
+/** The messages about the lead. Tabs of the previous release send and expect exactly these strings. */
 export type LeadMessage = 'claimed' | 'left' | 'ping' | 'pong';
 
 interface Waiting {

@@ -1,14 +1,8 @@
 /**
- * A45. Chooses the headers that name a request's user. A server of 0.3.0 reads only `Authorization`. But behind a
+ * A45. Chooses the headers that name a request's user. A strict gateway passes only `Authorization`. But behind a
  * proxy's password, that header would displace the password, and the browser would ask its user for it again.
  */
-import {
-  cookieUserIn,
-  expectedUserHeader,
-  expectedUserJson,
-  isCookieAuthorization,
-  noCookieUser,
-} from '../../../common/cookie-user.ts';
+import { cookieUserIn, expectedUserHeader, isCookieAuthorization, noCookieUser } from '../../../common/cookie-user.ts';
 import { isOwnOrigin } from '../../connection/cookies.ts';
 import { probes } from '../../connection/documents.ts';
 import type { Fetch } from '../../connection/http.ts';
@@ -59,9 +53,6 @@ async function probeProxy(fetch: Fetch, url: string, signal: AbortSignal | null)
 function headersFor(proxy: ProxyKind, headers: HeaderRecord): HeaderRecord {
   if (proxy === 'strict') return headers;
   const { authorization = '', ...others } = headers;
-  const named = { [expectedUserHeader]: cookieUserIn(authorization) };
-  if (proxy === 'open') return { ...headers, ...named };
-  // A server of 0.3.0 would run the request as a visitor's, so it gets a type that it refuses.
-  const isJson = others['content-type'] === 'application/json';
-  return { ...others, ...named, ...(isJson && { 'content-type': expectedUserJson }) };
+  // A proxy without a password may remove either header, so it gets both.
+  return { ...(proxy === 'open' ? headers : others), [expectedUserHeader]: cookieUserIn(authorization) };
 }

@@ -7,7 +7,7 @@ import { authorizationOf, type Fetch } from '../http.ts';
 import type { Moment } from '../moments.ts';
 import { type OpenWire, Race, type RaceListener } from './race.ts';
 import { TunnelWire } from './tunnel-wire.ts';
-import { Patience, WebSocketWire } from './web-socket-wire.ts';
+import { WebSocketWire } from './web-socket-wire.ts';
 import type { Wire } from './wire.ts';
 
 export interface DialerOptions {
@@ -29,7 +29,6 @@ const upgradeMilliseconds = { first: 15_000, longest: 120_000 };
 
 export class Dialer {
   readonly #options: DialerOptions;
-  readonly #patience = new Patience();
   readonly #greetedAt = new WeakMap<Wire, Moment>();
   /** The last wire that the server has acknowledged. */
   #last: Wire | undefined;
@@ -101,7 +100,7 @@ export class Dialer {
         this.#greetedAt.set(wire, this.#options.clock.now());
         return greetingWith(accessToken());
       };
-      const wire: Wire = new WebSocketWire(implementation, address, greet, this.#patience);
+      const wire: Wire = new WebSocketWire(implementation, address, greet);
       return wire;
     } catch {
       // The page's policy forbids WebSockets.

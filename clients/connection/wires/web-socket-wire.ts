@@ -7,35 +7,19 @@ import { Wire } from './wire.ts';
 /** Browsers hide the server's own pings from a page, so the page pings, too. That also shows that it reads (L86). */
 const pingMilliseconds = 15_000;
 
-const silenceMilliseconds = { checked: 1_000, usual: 30_000, longest: 960_000 };
-
-/** How long a server that sends no pieces may be silent. A long message may be the cause, so each cut doubles it. */
-export class Patience {
-  milliseconds = silenceMilliseconds.usual;
-
-  grow(): void {
-    this.milliseconds = Math.min(2 * this.milliseconds, silenceMilliseconds.longest);
-  }
-
-  reset(): void {
-    this.milliseconds = silenceMilliseconds.usual;
-  }
-}
+const silenceMilliseconds = { checked: 1_000, usual: 30_000 };
 
 export class WebSocketWire extends Wire {
   readonly #socket: WebSocket;
   readonly #begun = performance.now();
-  /** Undefined once the server has said that it sends pieces. */
-  #patience: Patience | undefined;
   #handshakeMilliseconds = 0;
   #ping: ReturnType<typeof setTimeout> | undefined;
   #silence: ReturnType<typeof setTimeout> | undefined;
   #check: ReturnType<typeof setTimeout> | undefined;
 
   /** @throws what the constructor throws, for example under a Content Security Policy */
-  constructor(Implementation: typeof WebSocket, address: Address, greeting: () => Message, patience: Patience) {
+  constructor(Implementation: typeof WebSocket, address: Address, greeting: () => Message) {
     super();
-    this.#patience = patience;
     this.#socket = new Implementation(address.href.replace(/^http/, 'ws'), GRAPHQL_TRANSPORT_WS_PROTOCOL);
     this.#socket.onopen = () => this.send(greeting());
     this.#socket.onmessage = ({ data }) => this.#take(String(data));
@@ -49,7 +33,7 @@ export class WebSocketWire extends Wire {
 
   check(): void {
     // The answer would wait behind the message.
-    if (this.isInMessage || this.#patience || this.#check !== undefined) return;
+    if (this.isInMessage || this.#check !== undefined) return;
     this.#check = setTimeout(() => this.end(brokenOff), silenceMilliseconds.checked + 4 * this.#handshakeMilliseconds);
     this.send({ type: MessageType.Ping });
   }
@@ -73,20 +57,13 @@ export class WebSocketWire extends Wire {
       this.#ping = undefined;
       this.send({ type: MessageType.Ping });
     }, pingMilliseconds);
-    const message = this.receive(text);
-    if (message?.type === MessageType.Pong) this.#patience?.reset();
-    if (message?.type !== MessageType.ConnectionAck) return;
-    this.#handshakeMilliseconds = performance.now() - this.#begun;
-    if (message.payload?.sendsPieces === true) this.#patience = undefined;
+    if (this.receive(text)?.type === MessageType.ConnectionAck)
+      this.#handshakeMilliseconds = performance.now() - this.#begun;
   }
 
+  /** A tab that was frozen may have messages waiting, which get one turn to arrive. */
   #fellSilent(): void {
-    const giveUp = () => {
-      this.#patience?.grow();
-      this.end(brokenOff);
-    };
-    const allowed = this.#patience?.milliseconds ?? silenceMilliseconds.usual;
-    this.#silence = setTimeout(giveUp, allowed - silenceMilliseconds.usual);
+    this.#silence = setTimeout(() => this.end(brokenOff));
     this.listener?.stalled?.();
   }
 

@@ -51,7 +51,7 @@ export const needMetBy = memoized(({ collection, where, orderBy = [], first }: L
 
 /**
  * Splits a combined scope into one scope for each family. Any other scope is its own only part.
- * A combined scope has the filter `{ and: [{ or: alternatives }] }`. Servers and older tabs take that as an ordinary
+ * A combined scope has the filter `{ and: [{ or: alternatives }] }`. Servers take that as an ordinary
  * filter, and no other derived scope has an `and` with a single operand.
  */
 export const partsOf = memoized((scope: LoadedScope): readonly LoadedScope[] => {

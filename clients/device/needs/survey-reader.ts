@@ -32,8 +32,6 @@ const fewMembers = 8;
 const standInCount = 1;
 
 export interface SurveyOptions {
-  /** Whether the page of a range also needs what the rows just beyond it refer to. */
-  readonly includesSpareRows?: boolean;
   /** The query's stored values, whose counts may decide what a resolver reads. */
   readonly values?: ServerValues | undefined;
 }
@@ -51,11 +49,8 @@ export class SurveyReader extends LocalReader {
     confirmed: (collection, id) => this.confirmed(collection, id),
   };
 
-  readonly #includesSpareRows: boolean;
-
-  constructor(ground: Ground, { includesSpareRows = true, values }: SurveyOptions) {
+  constructor(ground: Ground, { values }: SurveyOptions) {
     super(ground);
-    this.#includesSpareRows = includesSpareRows;
     this.shortages = [];
     const translated: Sight['translated'] = (filter, condition) => this.#conditions.set(filter, condition);
     Object.assign(this.context, { translated });
@@ -107,7 +102,7 @@ export class SurveyReader extends LocalReader {
     const page = atOnce(this.#page(request));
     const cut = this.cutOf(request);
     const isFull = Boolean(cut.first) && page.documents.length === cut.first;
-    if (!this.#includesSpareRows || !isFull || boundsOf(filter).length === 0) return done(page);
+    if (!isFull || boundsOf(filter).length === 0) return done(page);
     // The page of `gte: $now` moves on with time. So offline its spare rows show, with all that they refer to.
     const first = windowFor(order, { ...cut, offset: 0 }, [])?.size ?? cut.first;
     const { documents } = this.view(collection, SortedView, filter, order).page({ ...cut, first });

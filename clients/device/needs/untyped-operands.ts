@@ -16,7 +16,7 @@ function fits(json: unknown, type: GraphQLInputType): boolean {
 /** JSON has no bigint, and no GraphQL type will read this operand's digits back into one. */
 const exactJson = (operand: unknown): unknown => jsonFromValue(valueFromJson(operand, 'where'));
 
-/** Wraps only an operand that its type refuses, so that an older server takes each scope that it took before. */
+/** Wraps only an operand that its type refuses, so that the names of stored scopes stay the same. */
 function spelledOperand(operand: unknown, type: GraphQLInputType): unknown {
   const json = plainJson(operand);
   return fits(json, type) ? json : { [untypedKey]: exactJson(operand) };

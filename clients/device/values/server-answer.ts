@@ -6,7 +6,6 @@ import type { Api } from '../api.ts';
 import type { LocalRequest } from '../engine-types.ts';
 import { ByDocument, entryOf } from '../keyed.ts';
 import type { IdRead } from '../reads.ts';
-import { needsServer } from '../results.ts';
 import { Selection } from './selection.ts';
 import { servedRows } from './served-rows.ts';
 import {
@@ -19,15 +18,10 @@ import {
   mapObjects,
   type ResponsePath,
   type ServerValues,
-  selectedIn,
 } from './server-values.ts';
 
 /** A patch leaves most objects of a result as they are, and so their copies stay the same, too. */
 const withoutIdentities = new WeakMap<object, unknown>();
-const withSelectedIdentities = new WeakMap<object, unknown>();
-
-/** The collection of a document of which an older server has given only `_id`. */
-const anyCollection = '';
 
 interface Given {
   readonly data?: Data | null | undefined;
@@ -38,14 +32,12 @@ interface Given {
 interface Index {
   readonly root: unknown;
   readonly documentsByPlace: ReadonlyMap<string, ByDocument<Data>>;
-  /** The places with objects that an older server has not named. */
-  readonly unnamed: ReadonlySet<string>;
 }
 
 export class ServerAnswer implements ServerValues {
   /** As the app has asked for it. */
   readonly result: Given;
-  /** False if the server does not know `extensions.identify`. */
+  /** False unless the query had `extensions.identify`, and has data. Only such an answer names its documents. */
   readonly isIdentified: boolean;
   readonly #data: unknown;
   readonly #selection: Selection;
@@ -61,16 +53,14 @@ export class ServerAnswer implements ServerValues {
   }
 
   at({ owner, place, path }: Address): unknown {
-    const { root, documentsByPlace, unnamed } = this.#indexed();
+    const { root, documentsByPlace } = this.#indexed();
     if (owner === undefined) return valueAt(root, path);
-    if (unnamed.has(place)) throw needsServer('with this release of the server, a query that selects no ids');
-    const documents = documentsByPlace.get(place);
-    return valueAt(documents?.in(owner.collection).get(owner.id) ?? documents?.in(anyCollection).get(owner.id), path);
+    return valueAt(documentsByPlace.get(place)?.in(owner.collection).get(owner.id), path);
   }
 
   contains({ collection, id }: IdRead): boolean {
     const places = [...this.#indexed().documentsByPlace.values()];
-    return places.some((documents) => documents.in(collection).has(id) || documents.in(anyCollection).has(id));
+    return places.some((documents) => documents.in(collection).has(id));
   }
 
   /** @see servedRows */
@@ -80,27 +70,19 @@ export class ServerAnswer implements ServerValues {
 
   #indexed(): Index {
     if (this.#index) return this.#index;
-    const named = this.isIdentified
-      ? this.#data
-      : mapObjects(this.#data, this.#selection, withSelectedIdentity, withSelectedIdentities);
-    const root = withFailures(named, this.result.errors ?? []);
+    const root = withFailures(this.#data, this.result.errors ?? []);
     const documentsByPlace = new Map<string, ByDocument<Data>>();
-    const unnamed = new Set<string>();
-    eachObject(root, this.#selection, (object, at) => {
-      const { collection, id } = identityOf(object) ?? { collection: anyCollection, id: selectedIn(object, at, '_id') };
-      const documents = entryOf(documentsByPlace, at.place, () => new ByDocument());
-      if (typeof id === 'string') documents.in(collection).set(id, object);
-      else if (!this.isIdentified) unnamed.add(at.place);
+    eachObject(root, this.#selection, (object, { place }) => {
+      const identity = identityOf(object);
+      if (identity)
+        entryOf(documentsByPlace, place, () => new ByDocument())
+          .in(identity.collection)
+          .set(identity.id, object);
     });
-    this.#index = { root, documentsByPlace, unnamed };
+    this.#index = { root, documentsByPlace };
     return this.#index;
   }
 }
-
-const withSelectedIdentity = (object: Data, at: Selection): Data => ({
-  ...object,
-  [identityKey]: selectedIn(object, at, 'id'),
-});
 
 function valueAt(start: unknown, path: ResponsePath): unknown {
   let value = start;
