@@ -1,10 +1,10 @@
 import { deleteDB } from 'idb';
+import { forgetNotes } from '../migrations/unsent-notes.ts';
 import { databaseNames, fullNameOf } from '../storage/database.ts';
 import { clearSharedMarks } from '../storage/shared-mark.ts';
 import { forgetVisit } from '../storage/visit-mark.ts';
 import { storeLastUser } from './last-user.ts';
 import { clearParked } from './parked-writes.ts';
-import { forgetNotes } from './released-notes.ts';
 
 /**
  * Deletes all that this browser stores under an `offline` name: rows, texts, refused writes, and unsent writes, too.

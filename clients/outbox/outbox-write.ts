@@ -26,7 +26,7 @@ export interface Basis {
   readonly basedOn: string | undefined;
   /** The collections that `basedOn` speaks for; by default, all. */
   readonly collections?: readonly string[];
-  /** Speaks for the other collections. Missing in the writes of releases up to 0.3.0. */
+  /** Speaks for the other collections. */
   readonly lastContact?: string;
   /** For these rows, their own token counts before the two others. */
   readonly shown?: readonly ShownGroup[];
@@ -109,7 +109,7 @@ export interface OutboxWrite {
   readonly generation?: number;
   /** W18. The idempotency stamp from before its first attempt. */
   readonly since?: string | undefined;
-  /** V39. The causality token of an accepted operation. Release 0.2.0 stored none. */
+  /** V39. The causality token of an accepted operation. */
   readonly acceptedAt?: string | undefined;
   /** V172. Since when the device's site is known to lack this operation, which a linked site has accepted. */
   readonly awaitedSince?: number | undefined;

@@ -15,12 +15,12 @@ import { mostSeen } from '../connection/shown-tokens.ts';
 import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
+import { forgetNotes, mirrorNotes } from '../migrations/unsent-notes.ts';
 import { encryptions } from '../storage/encryption-port.ts';
 import type { Claim } from './delivery.ts';
 import { mayInherit } from './last-user.ts';
 import { outboxPortOf } from './outbox-port.ts';
 import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
-import { forgetNotes, isNote, notedWrites } from './released-notes.ts';
 import { Sender, type SenderHost } from './sender.ts';
 import { type Attempt, claimed, judged, type Verdict } from './transitions.ts';
 import type { WriteSource } from './write-source.ts';
@@ -126,7 +126,7 @@ export class Outbox implements SenderHost {
     const release = this.hold();
     await found;
     forgetNotes((source) => source === name);
-    this.#readNotes();
+    mirrorNotes(this.#stores.memory);
     release();
   }
 
@@ -240,28 +240,18 @@ export class Outbox implements SenderHost {
     this.#lifetime = connection.lifetime;
     this.#lifetime.addEventListener('abort', () => this.wake());
     void this.#stores.follow(this.#lifetime).finally(this.hold());
-    globalThis.addEventListener?.('storage', () => this.#readNotes(), { signal: this.#lifetime });
+    globalThis.addEventListener?.('storage', () => mirrorNotes(this.#stores.memory), { signal: this.#lifetime });
     connection.onUser((user) => {
       this.#user = user;
       this.#routeAll();
     });
-    this.#readNotes();
+    mirrorNotes(this.#stores.memory);
     this.#noteAddress();
   }
 
   #keepMeasurement(): void {
     const measured = clockOf(this.connection).measured.get();
     if (measured) for (const store of this.#ownStores) store.keepMeasurement(measured);
-  }
-
-  #readNotes(): void {
-    const { memory } = this.#stores;
-    const noted = new Map(notedWrites().map((write) => [write.key, write]));
-    const gone = [...memory.writes.values()].filter((write) => isNote(write) && !noted.delete(write.key));
-    memory.put(
-      [...noted.values()],
-      gone.map(({ key }) => key),
-    );
   }
 
   #noteAddress(): void {

@@ -14,7 +14,8 @@ import {
 } from 'rxdb';
 import { REPLICATION_STATE_BY_COLLECTION, type RxReplicationState } from 'rxdb/plugins/replication';
 import { ignore } from '../../common/ignore.ts';
-import { type LedgerOptions, newRound, type Stored } from './progress.ts';
+import type { StoredProgress } from '../migrations/rxdb-progress.ts';
+import { type LedgerOptions, newRound } from './progress.ts';
 
 type State = RxReplicationState<unknown, unknown>;
 type Checkpoint = Pick<LedgerOptions, 'load' | 'save'>;
@@ -23,7 +24,7 @@ export function checkpoint(collection: RxCollection, replication: () => State, c
   const own: Checkpoint = {
     async load() {
       const state = replication().internalReplicationState;
-      const stored = state && (await getLastCheckpointDoc<unknown, Stored>(state, 'down'));
+      const stored = state && (await getLastCheckpointDoc<unknown, StoredProgress>(state, 'down'));
       return stored && { stored, savedAt: state?.lastCheckpointDoc.down?._meta.lwt ?? 0 };
     },
     async save(stored) {
@@ -67,7 +68,7 @@ async function otherCheckpoints(collection: RxCollection, replication: State) {
   const found = [];
   for (const { collectionName, schema } of connected) {
     if (used.some((one) => one.collectionName === collectionName)) continue;
-    const instance = await storage.createStorageInstance<{ checkpointData?: Stored }>({
+    const instance = await storage.createStorageInstance<{ checkpointData?: StoredProgress }>({
       ...{ databaseName: name, databaseInstanceToken: token, multiInstance, password },
       ...{ collectionName, schema, options: {}, devMode: overwritable.isDevMode() },
     });

@@ -3,8 +3,14 @@
 import type { EditMoment } from '../connection/moments.ts';
 import { newKey } from '../connection/random.ts';
 import type { Tokens } from '../connection/reader.ts';
-import { stampFrom } from '../connection/site-clock.ts';
-import { type Basis, isEdited, type Standing, withUnknownBasis } from './edits.ts';
+import {
+  isOfFirstFormat,
+  migrateFirstFormat,
+  presentFormat,
+  presentMembersOf,
+  type StoredProgress,
+} from '../migrations/rxdb-progress.ts';
+import type { Basis, Standing } from './edits.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { PushedRow } from './remote.ts';
 
@@ -47,28 +53,12 @@ export interface Progress {
   readonly takeovers?: number;
 }
 
-/** What former releases store instead. A tab that still runs one needs these members, and loads everything again. */
-interface Former {
-  readonly checkpoint: { readonly token: string } | null;
-  readonly created: readonly string[];
-  readonly refused: string | null;
-  readonly load: string;
-  readonly isLoading: boolean;
-}
-
-const unused: Former = { checkpoint: null, created: [], refused: null, load: '', isLoading: false };
-
-export type Stored = Former &
-  Partial<Omit<Progress, 'push'>> & {
-    readonly push: (Pick<Push, 'key' | 'rows' | 'isAnswered'> & Partial<Push>) | null;
-  };
-
 export interface LedgerOptions {
   readonly copy: LocalCopy;
   readonly schemaVersion: number;
-  load(): Promise<{ readonly stored: Stored; readonly savedAt: number } | undefined>;
+  load(): Promise<{ readonly stored: StoredProgress; readonly savedAt: number } | undefined>;
   /** @throws if the replication has ended: nothing more may be sent */
-  save(stored: Stored): Promise<void>;
+  save(stored: StoredProgress): Promise<void>;
 }
 
 export const newRound = (): string => newKey().slice(0, 8);
@@ -105,46 +95,22 @@ export class Ledger {
 
   /** Another tab may have been at work meanwhile. @param takeovers how often the collection has changed hands */
   async load(takeovers: number): Promise<void> {
-    const { load, schemaVersion } = this.#options;
+    const { load, schemaVersion, copy } = this.#options;
     const found = await load();
     if (found === undefined || (found.stored.takeovers ?? 0) !== takeovers) {
       this.#progress = { ...begun(), hasKnownOwner: true, takeovers, written: undefined, schemaVersion };
       return await this.save({});
     }
     const { stored, savedAt } = found;
-    this.#progress = { ...begun(), ...stored, push: await this.#complete(stored.push, savedAt) };
+    this.#progress = { ...begun(), ...(await presentMembersOf(stored, savedAt, copy)) };
     // A migration changes documents, and leaves them in their places in the storage.
     if (stored.schemaVersion !== schemaVersion) this.#progress = { ...this.#progress, sentUpTo: null, schemaVersion };
-    if (stored.client === undefined || stored.checkpoint !== null) await this.#upgrade(stored);
+    if (isOfFirstFormat(stored))
+      await this.save({ ...(await migrateFirstFormat(stored, this.#progress, copy)), round: newRound() });
   }
 
   async save(change: Partial<Progress>): Promise<void> {
     this.#progress = { ...this.#progress, ...change };
-    await this.#options.save({ ...this.#progress, ...unused });
-  }
-
-  /** A push of a former release was stored after its edits, and before its first attempt. */
-  async #complete(push: Stored['push'], savedAt: number): Promise<Push | null> {
-    if (push === null) return null;
-    const documents = await this.#options.copy.read(push.writtenAt === undefined ? idsOf(push) : []);
-    const writtenAt = Math.min(savedAt, ...Array.from(documents.values(), ({ made }) => made.last));
-    return { basedOn: null, writtenAt, isAll: true, since: stampFrom(savedAt), ...push };
-  }
-
-  /** W33. Takes over what a former release has stored. */
-  async #upgrade({ checkpoint, isLoading, created, refused }: Former): Promise<void> {
-    const { copy } = this.#options;
-    const edited: string[] = [];
-    await copy.scan(this.#progress.sentUpTo, async (documents) => {
-      for (const [id, found] of documents) if (isEdited(found)) edited.push(id);
-    });
-    await copy.change(edited, (_, local) => withUnknownBasis(local));
-    const token = isLoading ? undefined : checkpoint?.token;
-    await this.save({
-      tokens: token === undefined ? null : { newest: token, lasting: token },
-      round: newRound(),
-      unread: [...this.#progress.unread, ...created, ...(refused === null ? [] : [refused])],
-      lacksConflicts: token !== undefined,
-    });
+    await this.#options.save({ ...this.#progress, ...presentFormat });
   }
 }

@@ -4,12 +4,13 @@
  * X40. A value is on disk before its key commits, and is overwritten after its key has let go of it.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, rmSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
 import { checkLmdbFile } from '../../common/lmdb/check-file.ts';
 import { LmdbGate } from '../../common/lmdb/gate.ts';
+import { migrateFolder } from '../migrations/file-folder.ts';
 import { type DeviceStorage, type Entries, storageErrorOf, withOwnBytes } from './storage.ts';
 import { allocate, type Extent, emptySpace, type Space, unusedIn, ValueFile } from './value-file.ts';
 
@@ -70,7 +71,17 @@ function openFolder(path: string): Folder {
     gate.hold(() => {
       // A killed process may have written values that no key names.
       wipe(folder, unusedIn);
-      adopt(folder, join(path, 'device.mdb'));
+      migrateFolder({
+        path,
+        table: folder.table,
+        openTable,
+        isEmpty: () => !folder.table.doesExist(spaceKey),
+        write: (records) =>
+          write(
+            folder,
+            records.map(({ value }) => entryOf(value)),
+          ),
+      });
     });
     return folder;
   } catch (error) {
@@ -91,24 +102,6 @@ function flushNames(path: string, top: string): void {
     closeSync(folder);
   }
   if (resolve(path).length > resolve(top).length) flushNames(resolve(path, '..'), top);
-}
-
-/** Moves the entries out of a file of the first format, in which LMDB has the records themselves. */
-function adopt(folder: Folder, path: string): void {
-  if (!existsSync(path)) return;
-  folder.table.transactionSync(() => {
-    if (folder.table.doesExist(spaceKey)) return;
-    const former = openTable(path);
-    try {
-      write(
-        folder,
-        former.getRange().map(({ value }) => entryOf(value)),
-      );
-    } finally {
-      void former.close();
-    }
-  });
-  for (const file of [`${path}-lock`, path]) rmSync(file, { force: true });
 }
 
 function openTable(path: string): Table {

@@ -5,6 +5,7 @@ import { Lock } from '../connection/lock.ts';
 import { offerKeys } from '../connection/random.ts';
 import { Retry } from '../connection/retry.ts';
 import { sleep } from '../connection/retry-after.ts';
+import { migrateTable } from '../migrations/sqlite-table.ts';
 import { type Prepare, preparerOf, type Row, type SqliteHandle } from './sqlite-handle.ts';
 import { type DeviceStorage, type Entries, StorageError, storageErrorOf, withOwnBytes } from './storage.ts';
 import { textOfValue, valueOfText } from './value-text.ts';
@@ -159,22 +160,9 @@ function readKeys(prepare: Prepare, keys: readonly string[]): Entries {
   return new Map(keys.flatMap((key) => select.all(storedKeyOf(key))).map(entryOf));
 }
 
-/** The table of the first format has no padding. */
-function upgrade(prepare: Prepare, padding: string): void {
-  if (prepare('PRAGMA table_info(tideline_entries)').all().length > 2) return;
-  for (const sql of [
-    'CREATE TABLE tideline_former AS SELECT * FROM tideline_entries',
-    'DROP TABLE tideline_entries',
-    createTable,
-    `INSERT INTO tideline_entries SELECT key, ${padding}, value FROM tideline_former`,
-    'DROP TABLE tideline_former',
-  ])
-    prepare(sql).run();
-}
-
 function write(prepare: Prepare, entries: Entries): void {
   const padding = `zeroblob(${pragma(prepare, 'page_size')})`;
-  upgrade(prepare, padding);
+  migrateTable(prepare, createTable, padding);
   const remove = prepare('DELETE FROM tideline_entries WHERE key = ?');
   const put = prepare(`INSERT OR REPLACE INTO tideline_entries VALUES (?, ${padding}, ?)`);
   for (const [key, value] of entries) {

@@ -13,6 +13,7 @@ import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { type RefusedWrite, type Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { migrateYjsEdits } from '../migrations/yjs-edits.ts';
 import { lastUserOf, mayInherit, storedUserOf, storeLastUser } from '../outbox/last-user.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
@@ -22,7 +23,6 @@ import type { WriteStore } from '../outbox/write-store.ts';
 import type { StorageReport } from '../storage/cache-database.ts';
 import { type ClientEncryption, encryptions } from '../storage/encryption-port.ts';
 import { EncryptedTexts } from './encrypted-texts.ts';
-import { adoptReleasedEdits } from './released-edits.ts';
 import { StoredTexts, type TextStore } from './stored-texts.ts';
 import {
   type Edit,
@@ -225,7 +225,7 @@ export class TextWrites implements WriteSource {
     if (this.#encryption) await this.#encryption.unlocked;
     const stored = this.#openStored();
     const common = { source: this.name, collection, address: connection.lastAddress };
-    const adopted = stored && adoptReleasedEdits(stored.database, this.#store, common);
+    const adopted = stored && migrateYjsEdits(stored.database, this.#store, common);
     const [resident] = await Promise.all([stored?.resident(), adopted, loaded]);
     this.#meet(resident && mayInherit(resident, this.#lastUser) ? resident : nobody);
     connection.onUser((seen) => {

@@ -41,6 +41,7 @@ export const folders: readonly Folder[] = [
   },
   { path: 'common/files/', seenBy: ['replica/lmdb/', 'uploads/', 'server/', 'cli/'] },
   { path: 'common/lmdb/', seenBy: ['replica/lmdb/', 'clients/storage/file-storage.ts'] },
+  { path: 'clients/migrations/file-folder.ts', seenBy: ['clients/storage/file-storage.ts'] },
   { path: 'clients/storage/value-file.ts', seenBy: ['clients/storage/file-storage.ts'] },
   { path: 'clients/storage/file-storage.ts', seenBy: ['clients/client/'] },
   { path: 'common/comparison/', packages: nothing },

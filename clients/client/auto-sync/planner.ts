@@ -163,7 +163,7 @@ export class Planner {
   plan(knowsAll: boolean): readonly UsedScope[] {
     const { kept, surveys, changed } = this.#options;
     const situation = this.#assess();
-    const { loaded, met, admission } = situation;
+    const { met, admission } = situation;
     const isComplete = knowsAll && [...kept.all.keys()].every((key) => surveys.known.has(key));
     const isCurrent = [...kept.all].every(([key, query]) => surveys.isCurrent(key, query));
     const hasAll = isCurrent && !this.#awaitsScope(admission.needs, met);

@@ -1,7 +1,7 @@
 /** The optional chunks of `tideline/client`, which has no `import()` because some builds refuse it. */
 import * as files from './files-chunk.ts';
-import * as formerWrites from './former-writes-chunk.ts';
 import * as lost from './lost-chunk.ts';
+import * as migrations from './migrations-chunk.ts';
 import * as moves from './moves-chunk.ts';
 import * as numbers from './numbers-chunk.ts';
 import type { FetchChunks } from './optional-chunks.ts';
@@ -10,8 +10,8 @@ import * as sites from './sites-chunk.ts';
 
 export const bundledChunks: FetchChunks = {
   files: async () => files,
-  formerWrites: async () => formerWrites,
   lost: async () => lost,
+  migrations: async () => migrations,
   moves: async () => moves,
   numbers: async () => numbers,
   search: async () => search,

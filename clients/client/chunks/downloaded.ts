@@ -3,8 +3,8 @@ import type { FetchChunks } from './optional-chunks.ts';
 
 export const downloadedChunks: FetchChunks = {
   files: () => import('./files-chunk.ts'),
-  formerWrites: () => import('./former-writes-chunk.ts'),
   lost: () => import('./lost-chunk.ts'),
+  migrations: () => import('./migrations-chunk.ts'),
   moves: () => import('./moves-chunk.ts'),
   numbers: () => import('./numbers-chunk.ts'),
   search: () => import('./search-chunk.ts'),

@@ -22,8 +22,8 @@ export function optionalChunksOf(fetches: FetchChunks): AllChunks {
     new ChunkLoader<AllCode[Name]>(fetches[name], purpose);
   return {
     files: loader('files', 'files'),
-    formerWrites: loader('formerWrites', 'the unsent writes of an adapter'),
     lost: loader('lost', 'lost rows'),
+    migrations: loader('migrations', 'the unsent writes of an earlier release'),
     moves: loader('moves', 'a change of the address'),
     numbers: loader('numbers', 'reserved numbers'),
     search: loader('search', 'searches'),

@@ -204,14 +204,6 @@ export class OperationQueue implements WriteSource {
     this.store.put([judged(write, { kind: 'refused', error }) ?? write]);
   }
 
-  /** Release 0.2.0 stored one token for all accepted operations. Each gets a copy before it is replaced (V39). */
-  adoptStoredToken(): void {
-    const { store } = this;
-    const token = store.answer?.token;
-    const bare = [...store.writes.values()].filter(({ state, acceptedAt }) => state === 'accepted' && !acceptedAt);
-    void store.update(keysOf(bare), (writes) => byKey(writes.map((write) => ({ ...write, acceptedAt: token }))));
-  }
-
   async send(turn: Turn): Promise<Verdict | undefined> {
     const stop = whenOverdue(this.outbox.connection, (error) => this.waiting(this.user, error));
     return await this.#send(turn).finally(stop);

@@ -11,7 +11,7 @@ import { AppResolvers } from '../rows/app-resolvers.ts';
 import type { ResolverOptions } from '../rows/resolver-options.ts';
 import { Absence, mayLackToken } from '../users/absence.ts';
 import type { ClientParts, UserClientOptions } from './client-parts.ts';
-import { formerWritesAdopter } from './former-writes.ts';
+import { formerWritesAdopter } from './migrations.ts';
 import type { Session } from './session.ts';
 import { type DeviceParts, UserDevice } from './user-device.ts';
 
@@ -30,7 +30,7 @@ export class DeviceLayer {
     Outbox.of(connection);
     this.absence = new Absence(storage, resolvers);
     this.#parts = { ...parts, resolvers, absence: this.absence };
-    this.adoptFormerWrites = formerWritesAdopter(connection, optional);
+    this.adoptFormerWrites = formerWritesAdopter(connection, optional.migrations);
     this.adoptFormerWrites(options.scopes.map((name) => JSON.parse(name).collection));
   }
 

@@ -27,6 +27,7 @@ import { SeenState } from '../seen/seen-state.ts';
 import type { StorageEvent, StorageState } from '../storage/transitions.ts';
 import { storageOf } from '../storage/user-storage.ts';
 import { TabLead } from '../tabs/tab-lead.ts';
+import { type MigrationParts, migrateStoredOperations } from './migrations.ts';
 import { queuedWritesOf } from './queued-writes.ts';
 import { StorageReports } from './storage-reports.ts';
 import { SyncRole } from './sync-role.ts';
@@ -40,6 +41,7 @@ export interface SessionOptions {
   readonly device: string;
   readonly scopes: readonly ScopeName[];
   readonly resolvers: AppResolvers;
+  readonly migrations: MigrationParts['chunk'];
   readonly budget?: Budget | undefined;
   readonly log: Log | undefined;
   readonly mayMove: boolean;
@@ -173,6 +175,7 @@ export class Session {
         this.#tellRows([]);
       },
     });
+    migrateStoredOperations({ connection, chunk: options.migrations, signal }, this.queue.store);
     this.queue.store.subscribe((changes) => this.#writesChanged(changes));
     storage.onEnd((end) => (end === 'deleted' ? this.#cleared() : void this.store.inTurn(() => this.#restore())));
   }
@@ -209,7 +212,6 @@ export class Session {
     this.status.set({ loading: { loaded: 0 } });
     await Promise.all([store.inTurn(() => store.load()), this.autoSync?.open()]);
     if (signal.aborted) return;
-    queue.adoptStoredToken();
     outbox.add(queue.store, signal);
     outbox.attach(queue, signal);
     outbox.serve(this.user);

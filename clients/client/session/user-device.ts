@@ -112,6 +112,7 @@ export class UserDevice {
       storageState: monitor.state,
       device: name,
       resolvers,
+      migrations: optional.migrations,
       reportStorage: (event) => this.#phase === 'present' && monitor.report(event),
       misnamed: this.#options.misnamed,
       cleared: this.#options.cleared,

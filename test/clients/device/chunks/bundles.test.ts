@@ -14,7 +14,7 @@ const optionalCode = [
   /^clients\/client\/moves\/(kept-rows|recent-operations)/,
   /^clients\/client\/mutations\/(held-numbers|number-block)/,
   /^replica\/query\/text\/(words|word-counts|folding)/,
-  /^clients\/tanstack-db\/released-writes/,
+  /^clients\/migrations\/(operations|tanstack-writes)/,
 ];
 
 it('V200: with esbuild, the chunks of a plain app have no code of an optional feature', async () => {

@@ -1,15 +1,15 @@
-/** Reads the edits that release 0.1.0 has stored beside the texts of a collection. */
+/** Migrates the edits that release 0.1.0 has stored beside the texts of a collection. */
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import type { WriteStore } from '../outbox/write-store.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
-import { type EditContent, writeOf } from './unsent-edits.ts';
+import { type EditContent, writeOf } from '../yjs/unsent-edits.ts';
 
 interface ReleasedEdit extends EditContent, Pick<OutboxWrite, 'key' | 'errors'> {
   readonly time: number;
 }
 
 /** Moves them into the outbox's store. */
-export async function adoptReleasedEdits(
+export async function migrateYjsEdits(
   database: CacheDatabase,
   store: WriteStore,
   common: Pick<OutboxWrite, 'source' | 'collection' | 'address'>,

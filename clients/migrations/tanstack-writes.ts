@@ -1,5 +1,5 @@
 /**
- * Reads the writes that released adapters have stored beside the rows of a collection.
+ * Migrates the writes that the adapters for TanStack DB up to 0.1.0 have stored beside the rows of a collection.
  *
  * W11. The first two releases stored a write without what its user had seen, and without saying whether it was ever
  * sent. It must neither erase a newer edit nor count twice.
@@ -14,8 +14,9 @@ import type { User } from '../connection/users.ts';
 import type { Made } from '../outbox/outbox-write.ts';
 import type { WriteStore } from '../outbox/write-store.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
-import { type Draft, rowWriteOf } from './row-write.ts';
-import { type Identified, type IsSame, noBasis, type Write } from './write.ts';
+import { type Draft, rowWriteOf } from '../tanstack-db/row-write.ts';
+import { type Identified, type IsSame, noBasis, type Write } from '../tanstack-db/write.ts';
+import { refusalKeys } from './old-data.ts';
 
 interface ReleasedWrite extends Write<Identified> {
   readonly id: number;
@@ -44,7 +45,7 @@ type Released = [ReleasedWrite[], ReleasedRefusal[], Client[] | undefined, Token
 type Common = Pick<Draft<Identified>, 'source' | 'collection' | 'counters' | 'address'>;
 
 /** Moves them into the outbox's store. They keep their keys, so an old tab that still sends one does no harm. */
-export async function adoptReleased(
+export async function migrateTanStackWrites(
   database: Pick<CacheDatabase, 'transact'>,
   store: WriteStore,
   common: Common,
@@ -52,7 +53,7 @@ export async function adoptReleased(
 ): Promise<void> {
   const found = await database.transact('readonly', (transaction): Promise<Released> => {
     const state = transaction.objectStore('state');
-    const refusals = state.getAll(IDBKeyRange.bound(['refused'], ['refused', []]));
+    const refusals = state.getAll(refusalKeys());
     return Promise.all([
       transaction.objectStore('writes').getAll(),
       refusals,
