@@ -1,22 +1,37 @@
 /** The real client of 0.3.0 at today's server, which refuses its mutations, and what becomes of them after a reload. */
+import { execFileSync } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { openWorkshop } from '../clients/device/seen/workshop.ts';
 import { tokenOf } from '../server/identity/tokens.ts';
+import { program } from '../servers/programs.ts';
+import { root } from '../tidy/source-files.ts';
 import type { ClientBundle } from '../world/device.ts';
 import { bundle } from '../world/platform/bundles.ts';
 import { openWorld, pass } from '../world/present.ts';
+import { previousRelease } from './in-world.ts';
 import { unpackRelease } from './running.ts';
 import { openTracker, today, vote } from './tracker.ts';
 
-async function loadClient(commit: string): Promise<ClientBundle> {
-  const folder = await unpackRelease(commit);
-  const client: Promise<ClientBundle> = bundle(join(folder, 'clients/client/client.ts'));
-  return await client.finally(() => rm(folder, { recursive: true }));
+/** Both run on the packages of 0.4.0, which spares an installation. */
+async function loadClients(): Promise<readonly [ClientBundle, ClientBundle]> {
+  const folder = await unpackRelease(previousRelease);
+  try {
+    execFileSync(
+      program('git'),
+      ['archive', '--prefix=outdated/', '--output', join(folder, 'outdated.tar'), '9fcc75e0'],
+      { cwd: root },
+    );
+    execFileSync('tar', ['-xf', 'outdated.tar'], { cwd: folder });
+    const entry = 'clients/client/client.ts';
+    return [await bundle(join(folder, 'outdated', entry)), await bundle(join(folder, entry))];
+  } finally {
+    await rm(folder, { recursive: true });
+  }
 }
 
-const [outdated, previous] = [await loadClient('9fcc75e0'), await loadClient('c20064ec')];
+const [outdated, previous] = await loadClients();
 beforeEach(openWorld);
 
 const hour = 3_600_000;
