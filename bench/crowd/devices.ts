@@ -43,8 +43,6 @@ export class Device {
   readonly #scopes = Array.from({ length: 5 }, () => ({ key: randomKey(8), text: '{}' }));
   #token: string | undefined;
   #manifest: string | undefined;
-  /** A restart gives the server another address. */
-  #isOfFormerServer = false;
 
   constructor(kind: DeviceKind) {
     this.#kind = kind;
@@ -54,7 +52,6 @@ export class Device {
   async open(url: string, member: Member): Promise<void> {
     const isFirst = this.#token === undefined;
     if (isFirst) await this.#load(url, member);
-    else if (this.#isOfFormerServer) formerServers.add(url);
     await member.open(url, [this.#request(member, 'LIVE')]);
     // The server leaves a large return to a load.
     while (member.messages.some((message) => message.includes('"isLast":true'))) {
@@ -62,7 +59,6 @@ export class Device {
       await this.#load(url, member);
       await member.open(url, [this.#request(member, 'LIVE')]);
     }
-    this.#isOfFormerServer = formerServers.has(url);
     if (isFirst) this.takeMessages(member);
   }
 

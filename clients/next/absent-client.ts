@@ -1,7 +1,7 @@
 /** W80. What `useTideline` gives at the server: a client that opens nothing, and that hooks can render. */
 
 import { failure } from '../client/api/results.ts';
-import type { Client } from '../client/api/types.ts';
+import type { Client, ClientStatus } from '../client/api/types.ts';
 import { ClientFiles } from '../client/files/client-files.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import { badInput, raise } from '../connection/request-error.ts';
@@ -16,7 +16,14 @@ export function absentClient(): Client {
   const connection = new BaseConnection({ url: refuse }, { loaded: undefined, load: reject });
   return {
     connection,
-    status: new WritableStore({ ...connection.status.get(), refused: [], unsent: [], lost: [] }),
+    status: new WritableStore<ClientStatus>({
+      ...connection.status.get(),
+      refused: [],
+      unsent: [],
+      lost: [],
+      storage: 'opening',
+      url: '',
+    }),
     conflicts: new WritableStore(new Map()),
     files: new ClientFiles(reject, reject),
     basedOn: () => nothingSeen,

@@ -27,7 +27,7 @@ const noStatus: SyncStatus<never> = {
   error: undefined,
   refused: [],
 };
-const noClientStatus = { ...noStatus, unsent: [], lost: [], url: '' };
+const noClientStatus = { ...noStatus, unsent: [], lost: [], storage: 'opening', url: '' };
 const noConflicts: readonly Conflict[] = [];
 const nobodyThere: Presence<never> = { members: noMembers, error: undefined };
 

@@ -1,6 +1,6 @@
 /** The server and the client of the previous release, from this clone's history, for the world. */
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import type * as language from '../../definitions/language.ts';
 import type { ClientBundle } from '../world/device.ts';
@@ -39,7 +39,11 @@ export async function loadRelease(): Promise<Release> {
     format: 'esm',
     target: 'node26',
   });
-  const program = await import(outfile);
+  // Vitest leaves a file in node_modules to Node. It would give the server itself today's copy of graphql.
+  const loader = join(folder, 'dist/node_modules/server.mjs');
+  await mkdir(dirname(loader));
+  await writeFile(loader, "export * from '../server.mjs';");
+  const program = await import(loader);
   return {
     program,
     language: program.language,

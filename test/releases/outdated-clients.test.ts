@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import { openWorkshop } from '../clients/device/seen/workshop.ts';
-import { tokenOf } from '../server/identity/tokens.ts';
+import { adminSecret, bearer, tokenOf } from '../server/identity/tokens.ts';
 import { program } from '../servers/programs.ts';
 import { root } from '../tidy/source-files.ts';
 import type { ClientBundle } from '../world/device.ts';
@@ -35,6 +36,7 @@ const [outdated, previous] = await loadClients();
 beforeEach(openWorld);
 
 const hour = 3_600_000;
+const idLength = 200;
 const required = { code: 'UPGRADE_REQUIRED' };
 
 async function withRefusedVotes(count: number) {
@@ -55,10 +57,18 @@ it('keeps the refused mutations queued, and each counts once after a reload', as
 });
 
 it('lists a mutation that has expired meanwhile with its input, and its retry counts once', async () => {
-  const { site, device, tab, openTab, edit, expectInSync } = await withRefusedVotes(1);
+  const { site, device, tab, openTab, expectInSync } = await withRefusedVotes(1);
   device.token = await tokenOf({ sub: 'ann', exp: Math.floor((Date.now() + 48 * hour) / 1_000) });
+  // A site forgets keys by whole blocks, and only when a later key arrives. Long ids fill a block with few writes.
+  const writeKeyed = async (key: number) => {
+    const headers = { ...bearer(adminSecret), 'idempotency-key': String(key) };
+    const create = 'mutation ($id: ID) { createTeam(team: { _id: $id }) { __typename } }';
+    expect((await site.at(0).ask(create, { id: String(key).padEnd(idLength, '.') }, headers)).errors).toEqual([]);
+  };
+  const keys = Math.ceil(transactionLimits.keyBlockBytes / idLength);
+  for (let key = 0; key < keys; key += 1) await writeKeyed(key);
   for (const { clock } of [...site.replicas, device]) clock.jump(25 * hour);
-  await edit();
+  await writeKeyed(keys);
   await pass(60_000);
   tab.leave();
 

@@ -51,7 +51,7 @@ export async function run(options: RunOptions): Promise<Report> {
   await hub.at(0).ask(first, {}, asAdmin);
   const spoke = await hub.openSpoke('branch', { kind: 'branch' });
   await world.settled();
-  return await new Run(world, hub, spoke, options).play(await hub.backup());
+  return await new Run(world, hub, spoke).play(await hub.backup());
 }
 
 class Run {
@@ -72,11 +72,10 @@ class Run {
   #ids = 0;
   #refusedAtOnce = 0;
 
-  constructor(world: World, hub: Site, spoke: Spoke, options: RunOptions) {
+  constructor(world: World, hub: Site, spoke: Spoke) {
     this.#world = world;
     this.#hub = hub;
     this.#spoke = spoke;
-    this.#options = options;
     this.#random = world.randomOf('steps');
   }
 

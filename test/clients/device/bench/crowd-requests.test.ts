@@ -71,5 +71,5 @@ it('a device with `autoSync` returns with the request that the client sends for 
   const own = { scopes, after: text, manifest: text, client: text };
   expect(others).toEqual([]);
   expect({ query, variables, extensions }).toEqual(syncRequestOf(own, { mode: 'LIVE', name: text }));
-  expect(comparable(scopes.map(({ key: _, ...scope }) => scope))).toEqual(comparable(scopesOf('autoSync', team, true)));
+  expect(comparable(scopes.map(({ key: _, ...scope }) => scope))).toEqual(comparable(scopesOf('autoSync', team)));
 });

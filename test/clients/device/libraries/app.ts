@@ -59,6 +59,7 @@ const state = {
 export const client: OperationClient = {
   connection: device.connection,
   status: device.status,
+  conflicts: device.conflicts,
   synced: () => device.synced(),
   basedOn: () => device.basedOn(),
   close: () => device.close(),
