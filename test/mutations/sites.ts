@@ -26,8 +26,8 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S12',
       what: 'a refresh does not replay the unconfirmed writes',
-      find: 'if (record && isOpen(record)) state = replayed(state, record, at);',
-      replacement: '',
+      find: 'if (record === undefined || !isOpen(record)) continue;',
+      replacement: 'continue;',
     },
     {
       rule: 'S12',
@@ -62,8 +62,8 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S10',
       what: 'a cursor is continued whatever its chain hash is',
-      find: 'cursor.log !== head.log || !this.#has(cursor)',
-      replacement: 'cursor.log !== head.log',
+      find: 'if (this.#positionOf(cursor) === undefined) return undefined;',
+      replacement: 'if (cursor.log !== this.#prefix.head.log) return undefined;',
     },
     {
       rule: 'S10',

@@ -48,8 +48,8 @@ export const ofBucket: readonly Mutation[] = [
     {
       rule: 'N4',
       what: 'the snapshots move while a replica lacks the setting',
-      find: 'format.isOrdered && peers.allStoreIn(wanted?.address)',
-      replacement: 'format.isOrdered',
+      find: 'return peers.allStoreIn(wanted?.address)',
+      replacement: 'return true',
     },
   ]),
   ...inFile('replica/sync/snapshots/sweep.ts', [
