@@ -12,7 +12,7 @@ import type { DocumentRecord, LogEntry } from '../../replica/log/log.ts';
 import type { ClosedLog, Generation } from '../../replica/log/snapshots.ts';
 import { DocumentMap } from '../../replica/state/prefix/document-map.ts';
 import type { Missing, Prefix, PreparedTransaction } from '../../replica/state/prefix/prefix.ts';
-import { isSystemCollection } from '../../replica/values/collections.ts';
+import { isDerivedCollection, isSystemCollection } from '../../replica/values/collections.ts';
 import { prefixAt } from '../replica/prefixes.ts';
 import type { SimulatedRedis } from './redis.ts';
 
@@ -179,9 +179,13 @@ export class Oracle {
     );
   }
 
-  /** The state of every document that ever existed, as of a position. */
+  /**
+   * The state of every document that ever existed, as of a position. The first snapshot of a healed log also has
+   * records that replicas derive. These are no documents: they change without a transaction that names them.
+   */
   *statesAt(position: Position): Iterable<readonly [collection: string, id: string, state: DocumentState | undefined]> {
-    for (const [collection, id] of this.#documents) yield [collection, id, this.stateAt(collection, id, position)];
+    for (const [collection, id] of this.#documents)
+      if (!isDerivedCollection(collection)) yield [collection, id, this.stateAt(collection, id, position)];
   }
 
   #begin(base: Base): void {
