@@ -79,7 +79,6 @@ describe('snapshots in a bucket', () => {
     await write(b, 10, 2);
     const { bytes = 0, writtenBytes, reusedBytes } = (await stored(b, snapshotBucket.address)) ?? {};
 
-    expect(b.replica.status.format).toBe(3);
     expect(reusedBytes).toBeGreaterThan(0.95 * bytes);
     expect(writtenBytes).toBeLessThan(0.1 * bytes);
     expect(await redis.client.keys('changes:snapshot:*')).toEqual([]);

@@ -54,7 +54,7 @@ class Disk {
   constructor(recentDocumentBytes: number) {
     this.#recentDocumentBytes = recentDocumentBytes;
     const indexRecord = this.#table.indexRecord.bind(this.#table);
-    this.#table.indexRecord = (number) => (this.#damaged.has(number) ? Buffer.from([1, 99]) : indexRecord(number));
+    this.#table.indexRecord = (number) => (this.#damaged.has(number) ? Buffer.from([3, 99]) : indexRecord(number));
     this.documents = this.#open(['a', 'b']);
   }
 

@@ -148,7 +148,7 @@ describe('the touch order', () => {
     const cars = filled(100);
     cars.buildSome();
     cars.restart();
-    cars.prefix.documents.table.indexRecord = () => Buffer.from([1, 99]);
+    cars.prefix.documents.table.indexRecord = () => Buffer.from([3, 99]);
     expect(() => cars.after(0, '')).toThrow('malformed');
     expect(cars.after(0, '')).toEqual(cars.expected);
   });
