@@ -13,6 +13,7 @@ import { runCommand } from '../cli/start-script.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
 import { allowLoggedError } from '../servers/failure-guard.ts';
+import { startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import {
   answerOf,
@@ -90,6 +91,8 @@ const store = (server: Client, ...documents: readonly object[]) =>
 async function storeDiary(release: Release, site: Environment, app = first) {
   await using server = await release.start(await settingsOf(site, app));
   await store(server, { _id: 'diary', author: 'ada' });
+  // A server stores its indexes at checkpoints, and when it stops.
+  await server.stop();
 }
 
 /** Typed reads would leave out an incomplete document even if a rule opened it. */
@@ -184,8 +187,8 @@ describe('a site that 0.4.0 ran without nonNull, whose rule tests a field that a
     await storeDiary(v4, site, { ...first, ...nonNull, field: 'rank: t.int({ required: true, default: 1 })' });
     {
       await using released = await v4.start(await settingsOf(site));
-      await store(released, { _id: 'news' });
       expect(await seenByVisitor(released)).toBe(false);
+      await released.stop();
     }
 
     // The first start builds indexes over the defaults, which must prove nothing to the second.
@@ -275,6 +278,25 @@ describe('a site that 0.4.0 ran without nonNull, whose rule tests a field that a
     expect(await seenByVisitor(released)).toBe(false);
     expect(await showsDiary(site, { api: 'readDefaults: true' })).toBe(true);
     expect(await showsDiary(site)).toBe(true);
+  });
+
+  it('stops a replica that starts from an old disk without Redis, once it has caught up', async () => {
+    await using proxy = await startProxy(redis);
+    const site = newRedisSite();
+    const stale = { ...site, ...newSite(), REPLICA_ID: 'stale', REDIS_URL: `redis://127.0.0.1:${proxy.port}` };
+    {
+      await using server = await openServer(await settingsOf(stale, { ...first, api: 'nonNull: false' }));
+      await store(server, { _id: 'news', audience: 'ALL' });
+    }
+    await storeDiary(v4, site);
+    proxy.cut();
+
+    await using server = await listenServer(await settingsOf(stale));
+    await server.tideline.replica.ready;
+    await expect.poll(async () => (await askAsVisitor(server)).errors[0]?.message).toContain('checks whether defaults');
+    proxy.heal();
+
+    await expect(server.tideline.ready).rejects.toThrow(oneDiary);
   });
 
   it('stops after a restore of its backup', async () => {
@@ -395,7 +417,7 @@ describe('a start without a question', () => {
 
   it.for([newSite, newRedisSite])('follows 0.4.0 with nonNull, which the app then removes: %o', async (siteOf) => {
     const site = siteOf();
-    await (await openDiary(v4, site))[Symbol.asyncDispose]();
+    await (await openDiary(v4, site)).stop();
 
     expect(await showsDiary(site, nonNull)).toBe(true);
     expect(await showsDiary(site)).toBe(true);
@@ -403,7 +425,7 @@ describe('a start without a question', () => {
 
   it.for(['0.3.0', '0.4.0'])('follows %s with nonNull in its data folder, also without the option', async (version) => {
     const site = newSite();
-    await (await openDiary(version === '0.3.0' ? v3 : v4, site))[Symbol.asyncDispose]();
+    await (await openDiary(version === '0.3.0' ? v3 : v4, site)).stop();
 
     expect(await showsDiary(site)).toBe(true);
   });

@@ -47,7 +47,7 @@ export async function buildRelease(release: string, definitions: string) {
     const child = startChild(process.execPath, ['scripts/start.js'], { cwd, env: { LOG_LEVEL: 'silent', ...env } });
     const url = await urlOf(child);
     await eventually('the release is ready', async () => (await fetch(`${url}/health/ready`)).ok);
-    return { ...clientOf(url), [Symbol.asyncDispose]: () => child.end('SIGKILL') };
+    return { ...clientOf(url), stop: () => child.end('SIGTERM'), [Symbol.asyncDispose]: () => child.end('SIGKILL') };
   }
   return { start, [Symbol.asyncDispose]: () => rm(cwd, { recursive: true }) };
 }

@@ -3,7 +3,8 @@
  * up to 0.2.0, and with `api.nonNull` off, as it was by default up to 0.4.0. A server serves such a site only once it
  * knows that the defaults open no document, or once the definitions have decided.
  */
-import { ConfigurationError, StoreUnavailableError } from '../../../common/errors.ts';
+import { ConfigurationError, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Definitions } from '../../../definitions/definitions.ts';
 import { readsDefaults } from '../../../definitions/implied-defaults.ts';
@@ -47,13 +48,14 @@ export class UpgradeCheck implements Disposable {
   async run(): Promise<void> {
     const { definitions, store, logger } = this.#options;
     const { replica } = store;
-    if (!leavesQuestionOpen(definitions) || hasReadDefaults(replica, definitions.api.stated.nonNull)) return;
-    const fields = testedFields(definitions);
+    const isSettled = () => hasReadDefaults(replica, definitions.api.stated.nonNull);
+    const fields = leavesQuestionOpen(definitions) && !isSettled() ? testedFields(definitions) : [];
     if (fields.length === 0) return;
     this.#problem = problems.checking;
     logger.info({}, `${problems.checking}, and is not ready before`);
+    await this.#catchUp();
     const pause = (milliseconds: number) => this.#pause(milliseconds);
-    const tallies = await countMissing(fields, { replica, sinks: definitions.sinks ?? [], pause });
+    const tallies = isSettled() ? [] : await countMissing(fields, { replica, sinks: definitions.sinks ?? [], pause });
     const question = questionAbout(tallies, definitions);
     this.#problem = question && problems.stopped;
     if (question) throw new ConfigurationError(question);
@@ -70,6 +72,18 @@ export class UpgradeCheck implements Disposable {
 
   [Symbol.dispose](): void {
     this.#closing.abort();
+  }
+
+  /** A replica can start from its disk without Redis, and then lacks the documents that were written meanwhile. */
+  async #catchUp(): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#options.store.replica.catchUp();
+      } catch (error) {
+        if (!(error instanceof LogUnavailableError || error instanceof StoreUnavailableError)) throw error;
+        await this.#pause(logLimits.heartbeatMilliseconds);
+      }
+    }
   }
 
   async #pause(milliseconds: number): Promise<void> {
