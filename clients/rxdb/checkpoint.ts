@@ -15,7 +15,8 @@ import {
 import { REPLICATION_STATE_BY_COLLECTION, type RxReplicationState } from 'rxdb/plugins/replication';
 import { ignore } from '../../common/ignore.ts';
 import type { StoredProgress } from '../migrations/rxdb-progress.ts';
-import { type LedgerOptions, newRound } from './progress.ts';
+import type { LedgerOptions } from './ledger.ts';
+import { newRound } from './progress.ts';
 
 type State = RxReplicationState<unknown, unknown>;
 type Checkpoint = Pick<LedgerOptions, 'load' | 'save'>;

@@ -3,15 +3,7 @@
 import type { EditMoment } from '../connection/moments.ts';
 import { newKey } from '../connection/random.ts';
 import type { Tokens } from '../connection/reader.ts';
-import {
-  isOfFirstFormat,
-  migrateFirstFormat,
-  presentFormat,
-  presentMembersOf,
-  type StoredProgress,
-} from '../migrations/rxdb-progress.ts';
-import type { Basis, Standing } from './edits.ts';
-import type { LocalCopy } from './local-copy.ts';
+import type { Basis } from './edits.ts';
 import type { PushedRow } from './remote.ts';
 
 export interface Push {
@@ -53,19 +45,11 @@ export interface Progress {
   readonly takeovers?: number;
 }
 
-export interface LedgerOptions {
-  readonly copy: LocalCopy;
-  readonly schemaVersion: number;
-  load(): Promise<{ readonly stored: StoredProgress; readonly savedAt: number } | undefined>;
-  /** @throws if the replication has ended: nothing more may be sent */
-  save(stored: StoredProgress): Promise<void>;
-}
-
 export const newRound = (): string => newKey().slice(0, 8);
 
 export const idsOf = ({ rows }: Pick<Push, 'rows'>): string[] => rows.map((row) => row.newDocumentState._id);
 
-const begun = (): Progress => ({
+export const begun = (): Progress => ({
   tokens: null,
   round: newRound(),
   client: newKey(),
@@ -75,42 +59,3 @@ const begun = (): Progress => ({
   lacksConflicts: false,
   sentUpTo: null,
 });
-
-export class Ledger {
-  readonly #options: LedgerOptions;
-  #progress = begun();
-
-  constructor(options: LedgerOptions) {
-    this.#options = options;
-  }
-
-  get progress(): Progress {
-    return this.#progress;
-  }
-
-  get standing(): Standing {
-    const { tokens, round } = this.#progress;
-    return { token: tokens?.oldest ?? tokens?.newest, round };
-  }
-
-  /** Another tab may have been at work meanwhile. @param takeovers how often the collection has changed hands */
-  async load(takeovers: number): Promise<void> {
-    const { load, schemaVersion, copy } = this.#options;
-    const found = await load();
-    if (found === undefined || (found.stored.takeovers ?? 0) !== takeovers) {
-      this.#progress = { ...begun(), hasKnownOwner: true, takeovers, written: undefined, schemaVersion };
-      return await this.save({});
-    }
-    const { stored, savedAt } = found;
-    this.#progress = { ...begun(), ...(await presentMembersOf(stored, savedAt, copy)) };
-    // A migration changes documents, and leaves them in their places in the storage.
-    if (stored.schemaVersion !== schemaVersion) this.#progress = { ...this.#progress, sentUpTo: null, schemaVersion };
-    if (isOfFirstFormat(stored))
-      await this.save({ ...(await migrateFirstFormat(stored, this.#progress, copy)), round: newRound() });
-  }
-
-  async save(change: Partial<Progress>): Promise<void> {
-    this.#progress = { ...this.#progress, ...change };
-    await this.#options.save({ ...this.#progress, ...presentFormat });
-  }
-}

@@ -12,9 +12,10 @@ import type { RowChange } from '../connection/row-change.ts';
 import type { User } from '../connection/users.ts';
 import { type Arrival, isKept, withArrival } from './edits.ts';
 import { Inbox, type InboxOptions } from './inbox.ts';
+import type { Ledger } from './ledger.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { IsCounter } from './merge.ts';
-import { idsOf, type Ledger, newRound } from './progress.ts';
+import { idsOf, newRound } from './progress.ts';
 import type { Document, Remote } from './remote.ts';
 
 export interface ReceivingOptions extends InboxOptions {

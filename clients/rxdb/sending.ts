@@ -14,10 +14,11 @@ import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
 import { mayHaveCounted, type Verdict } from '../outbox/transitions.ts';
 import type { Turn } from '../outbox/write-source.ts';
 import { allEdits, areAtOnce, atOnce, firstEdits, isEdited, type Local, type Part, withAnswer } from './edits.ts';
+import type { Ledger } from './ledger.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { State } from './merge.ts';
 import type { Placeholders } from './placeholders.ts';
-import { idsOf, type Ledger, type Push } from './progress.ts';
+import { idsOf, type Push } from './progress.ts';
 import type { Receiving } from './receiving.ts';
 import { type DocumentState, lacksUser, type PushedRow } from './remote.ts';
 

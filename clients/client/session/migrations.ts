@@ -4,22 +4,30 @@ import { loadErrorOf, RequestError } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
 import { statusOf } from '../../connection/status.ts';
 import { hasTanStackWrites, isOldOperation } from '../../migrations/old-data.ts';
+import type { migrateOperations } from '../../migrations/operations.ts';
+import type { migrateTanStackWrites } from '../../migrations/tanstack-writes.ts';
 import { Outbox } from '../../outbox/outbox.ts';
 import type { WriteStore } from '../../outbox/write-store.ts';
 import { Database, databaseNames } from '../../storage/database.ts';
 import { layout } from '../../tanstack-db/stored-copy.ts';
-import type { OptionalChunks, OptionalCode } from './optional-code.ts';
 
-type Code = OptionalCode['migrations'];
+export interface MigrationCode {
+  readonly migrateOperations: typeof migrateOperations;
+  readonly migrateTanStackWrites: typeof migrateTanStackWrites;
+}
 
 export interface MigrationParts {
   readonly connection: Connection;
-  readonly chunk: OptionalChunks['migrations'];
+  /** `load` throws a RequestError while the chunk cannot be had. */
+  readonly chunk: { load(): Promise<MigrationCode> };
   readonly signal: AbortSignal;
 }
 
 /** Tries until the chunk has loaded, and shows its failure meanwhile. Resolves after the first attempt. */
-async function withCode({ connection, chunk, signal }: MigrationParts, migrate: (code: Code) => Promise<unknown>) {
+async function withCode(
+  { connection, chunk, signal }: MigrationParts,
+  migrate: (code: MigrationCode) => Promise<unknown>,
+) {
   const status = statusOf(connection).part();
   signal.addEventListener('abort', () => status.close());
   const attempt = async (): Promise<void> => {
@@ -44,8 +52,8 @@ export function migrateStoredOperations(parts: MigrationParts, store: WriteStore
     const lastToken = store.answer?.token;
     const release = Outbox.of(parts.connection).hold();
     parts.signal.addEventListener('abort', release);
-    void withCode(parts, async ({ migrateOperations }) => {
-      await migrateOperations(store, lastToken);
+    void withCode(parts, async (code) => {
+      await code.migrateOperations(store, lastToken);
       isDue = false;
       release();
     });
@@ -80,7 +88,7 @@ interface FormerDatabase {
 
 async function adoptFormerWrites(parts: MigrationParts, collections: readonly string[]): Promise<void> {
   const databases = await formerDatabasesOf(collections);
-  const adoptAll = (code?: Code) =>
+  const adoptAll = (code?: MigrationCode) =>
     Promise.allSettled(databases.map((former) => adopt(parts.connection, former, code)));
   await (databases.some(({ hasWrites }) => hasWrites) ? withCode(parts, adoptAll) : adoptAll());
 }
@@ -102,7 +110,7 @@ async function formerDatabasesOf(collections: readonly string[]): Promise<readon
 async function adopt(
   connection: Connection,
   { name, collection, database }: FormerDatabase,
-  code: Code | undefined,
+  code: MigrationCode | undefined,
 ): Promise<void> {
   const outbox = Outbox.of(connection);
   const { store, loaded } = outbox.open(name.slice(collection.length + 1));
