@@ -10,7 +10,6 @@ import { httpLimits } from '../common/limits/http.ts';
 import { socketLimits } from '../common/limits/sockets.ts';
 import { once } from '../common/once.ts';
 import type { Presence } from '../replica/presence/presence.ts';
-import type { Closers } from '../replica/store/closers.ts';
 import type { Collector } from '../uploads/collector.ts';
 import type { AttachmentService } from '../uploads/service.ts';
 import type { AttachmentParts } from './attachments.ts';
@@ -90,7 +89,7 @@ export const loadSpokeFiles = lateImport(() => import('./sites/attachment-routes
 export const loadRest = lateImport(() => import('./rest/rest.ts'));
 export const loadPage = lateImport(() => import('./page/page.ts'));
 
-export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): Router {
+export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDisposableStack): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
     parts;
   const { presence, deliveries, dismissals, sites, cutOff } = parts;
@@ -99,7 +98,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
   const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
   const policy = { ...policyOf(configuration), passes: () => identity.passes.announcement };
   const lag = new ReplicaLag(replica, timers.now);
-  closers.push(async () => lag[Symbol.dispose]());
+  closers.use(lag);
   const stalledReaders = () => execution.subscriptions.topics().reduce((sum, topic) => sum + topic.stalledReaders, 0);
   const metrics = createMetrics(
     parts.store,
@@ -126,7 +125,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
   const sparesFetchProxies = configuration.compression === 'auto';
   const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions, { sparesFetchProxies });
   const deprecations = new Deprecations({ definitions, schema, replica, timers, logger });
-  closers.push(() => deprecations.close());
+  closers.defer(() => deprecations.close());
   const failures = new FailedRequests(definitions, timers.now);
   const spending = new Spending({ budget: costs, time, elapsed, processorTime });
   const execution: Execution = new Execution({
@@ -173,7 +172,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
   const sharedAddress = isLocal(policy) ? undefined : new SharedAddress(logger);
   const inspected = { replica, execution, deprecations, failures, schedules: jobs.schedules, links: sites.links };
   const inspector = new Inspector({ ...system, ...parts, ...inspected, sharedAddress });
-  closers.push(async () => inspector[Symbol.dispose]());
+  closers.use(inspector);
   const isReady = () => attachments.isReady && sites.awaited() === undefined;
   return new Router({
     policy,

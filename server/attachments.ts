@@ -1,7 +1,6 @@
 /** Wires the attachments of a server: their blob store, their service, and the collector of unused ones. */
 import { withoutUnused } from '../access/used.ts';
 import type { Definitions } from '../definitions/definitions.ts';
-import type { Closers } from '../replica/store/closers.ts';
 import type { Store } from '../replica/store/store.ts';
 import { Collector } from '../uploads/collector.ts';
 import { AttachmentService } from '../uploads/service.ts';
@@ -23,7 +22,7 @@ export interface AttachmentParts {
 }
 
 /** The caller starts the service and the collector once the replica is ready. */
-export async function openAttachments(parts: AttachmentParts, closers: Closers) {
+export async function openAttachments(parts: AttachmentParts, closers: AsyncDisposableStack) {
   const { configuration, definitions, identity } = parts;
   const { replica, channel } = parts.store;
   const { timers, random, logger } = parts.system;
@@ -38,7 +37,7 @@ export async function openAttachments(parts: AttachmentParts, closers: Closers) 
   const { hub } = configuration;
   const hubFiles =
     hub && new HubFiles({ settings: hub, replica, isOffline: () => isOffline(replica, hub.name), timers, logger });
-  closers.push(async () => hubFiles?.[Symbol.dispose]());
+  closers.use(hubFiles);
   const attachments = new AttachmentService({
     id: () => replica.id,
     channel,
@@ -54,8 +53,8 @@ export async function openAttachments(parts: AttachmentParts, closers: Closers) 
     hub: hubFiles,
     hasSpokes: definitions.spokes !== undefined,
   });
-  closers.push(() => attachments.close());
+  closers.defer(() => attachments.close());
   const collector = new Collector({ replica, blobs, attachments, timers, logger });
-  closers.push(() => collector[Symbol.asyncDispose]());
+  closers.use(collector);
   return { attachments, collector, hubFiles };
 }

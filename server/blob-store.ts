@@ -15,7 +15,7 @@ export async function openBlobStore(
   { bucket, blobStore, redirectsToBucket: redirects, dataFolder }: BlobSettings,
   nowMilliseconds: number,
   logger: Logger,
-  closers: (() => Promise<void>)[],
+  closers: AsyncDisposableStack,
 ): Promise<Blobs> {
   const folder = dataFolder === undefined ? await makeTemporaryFolder(closers) : join(dataFolder, 'blobs');
   if (blobStore) {
@@ -27,12 +27,12 @@ export async function openBlobStore(
   const { openBucketBlobs } = await import('../uploads/blobs/bucket.ts');
   const partialFolder = join(folder, 'partial');
   const blobs = await openBucketBlobs({ address: bucket, redirects, partialFolder, nowMilliseconds, logger });
-  closers.push(async () => blobs[Symbol.dispose]());
+  closers.use(blobs);
   return blobs;
 }
 
-async function makeTemporaryFolder(closers: (() => Promise<void>)[]): Promise<string> {
+async function makeTemporaryFolder(closers: AsyncDisposableStack): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'tideline-blobs-'));
-  closers.push(() => rm(path, { recursive: true, force: true }));
+  closers.defer(() => rm(path, { recursive: true, force: true }));
   return path;
 }

@@ -6,7 +6,6 @@ import { cutOffLimits } from '../common/limits/access.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { Replica } from '../replica/replica.ts';
-import type { Closers } from '../replica/store/closers.ts';
 import type { AttachmentParts } from './attachments.ts';
 import { type CutOffCounts, CutOffFile, type CutOffFileContent } from './cut-off-file.ts';
 import type { HubContact } from './inspection/site-links.ts';
@@ -34,7 +33,7 @@ interface Moment {
 export async function openCutOff(
   { configuration, store, system }: AttachmentParts,
   hubContact: CutOffOptions['hubContact'],
-  closers: Closers,
+  closers: AsyncDisposableStack,
 ): Promise<CutOff | undefined> {
   const { maxCutOffSeconds: limitSeconds, dataFolder } = configuration;
   const { replica } = store;
@@ -44,7 +43,7 @@ export async function openCutOff(
   const file = dataFolder === undefined ? undefined : new CutOffFile(dataFolder);
   const options = { limitSeconds, replica, hasRedis, hubContact, file, timers, elapsed, logger };
   const cutOff = new CutOff(options, (await file?.read()) ?? { kind: 'missing' });
-  closers.push(() => cutOff.close());
+  closers.defer(() => cutOff.close());
   return cutOff;
 }
 

@@ -3,7 +3,6 @@
 import { StoreUnavailableError } from '../common/errors.ts';
 import { linkLimits as defaultLimits } from '../common/limits/linked-sites.ts';
 import { awaitedErasures } from '../replica/erasure/tombstones.ts';
-import type { Closers } from '../replica/store/closers.ts';
 import { hubSite } from '../resolvers/constraints/deciders.ts';
 import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
@@ -60,12 +59,17 @@ interface SiteParts extends AttachmentParts, Awaited<ReturnType<typeof openAttac
 
 type SiteJobs = Pick<Jobs, 'run' | 'runHere'> & { readonly access: JobAccess };
 
-export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissals, closers: Closers): Sites {
+export function openSites(
+  parts: SiteParts,
+  jobs: SiteJobs,
+  dismissals: Dismissals,
+  closers: AsyncDisposableStack,
+): Sites {
   const { configuration, definitions, identity, attachments, hubFiles, audit } = parts;
   const { replica } = parts.store;
   const { logger, timers, random, linkLimits } = parts.system;
   const observer = new LinkKeeper({ replica, timers, logger, isSpoke: configuration.hub !== undefined });
-  closers.push(() => observer.close());
+  closers.defer(() => observer.close());
   const common = { replica, logger, timers, observer, limits: { ...defaultLimits, ...linkLimits } };
   const hub = configuration.hub && new HubLink({ ...common, settings: configuration.hub, random });
   const secret = spokeSecretOf(configuration.identity);
@@ -75,7 +79,7 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
   const admission = new Admission({ ...admitting, passScope: passes.scope });
   const spokes = new SpokeSockets({ ...common, admission, dismissals, audit });
   const closing = new AbortController();
-  closers.push(async () => closing.abort());
+  closers.defer(() => closing.abort());
   if (hub && lacksTls(hub.settings.url)) logger.warn({ hub: hub.settings.url }, withoutTls);
   if (!hub && definitions.spokes && secret === undefined && !identity.isOpen) logger.warn({}, lacksSecret);
   let isStarted = false;

@@ -1,6 +1,5 @@
 /** Opens the store of a server, with the buckets of its site's snapshots. */
 import type { Bucket } from '../replica/log/bucket.ts';
-import type { Closers } from '../replica/store/closers.ts';
 import { openStore, type Store, type StoreOptions } from '../replica/store/store.ts';
 import { openBucket } from '../uploads/blobs/open-bucket.ts';
 import type { Configuration } from './config/configuration.ts';
@@ -11,7 +10,7 @@ type Addresses = Pick<Configuration, 'snapshotBucket' | 'formerSnapshotBucket'>;
 export async function openStoreWithBuckets(
   addresses: Addresses,
   options: StoreOptions,
-  closers: Closers,
+  closers: AsyncDisposableStack,
   storeOf: typeof openStore = openStore,
 ): Promise<Store> {
   const opened: Disposable[] = [];
@@ -22,7 +21,7 @@ export async function openStoreWithBuckets(
   };
   let store: Store | undefined;
   // The buckets close first: a replica that closes waits for its requests, which a silent bucket would hold up.
-  closers.push(async () => {
+  closers.defer(async () => {
     for (const bucket of opened) bucket[Symbol.dispose]();
     await store?.close();
   });

@@ -12,8 +12,8 @@ import { LateRemovals } from '../replica/migration/late-removals.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/names/spoke-names.ts';
 import { ImpliedValues } from '../replica/query/implied-values.ts';
 import type { Replica } from '../replica/replica.ts';
-import { type Closers, openParts } from '../replica/store/closers.ts';
 import { recentDocumentBytesIn } from '../replica/store/machine.ts';
+import { openParts } from '../replica/store/open-parts.ts';
 import type { Store, StoreOptions } from '../replica/store/store.ts';
 import { indexesOfShadows } from '../resolvers/constraints/shadows.ts';
 import { loadSchema } from '../schema/load-schema.ts';
@@ -77,7 +77,7 @@ export const openTideline = (
 
 export const loadMinimums = lateImport(() => import('./minimums/minimums.ts'));
 
-async function open(configuration: Configuration, given: Definitions, system: System, closers: Closers) {
+async function open(configuration: Configuration, given: Definitions, system: System, closers: AsyncDisposableStack) {
   const { timers, elapsed, logger } = system;
   const { bun } = process.versions;
   if (bun !== undefined)
@@ -99,13 +99,13 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   });
   const { identity: settings, dataFolder } = configuration;
   const identity = await openIdentity({ settings, dataFolder, logger, now: timers.now, elapsed });
-  closers.push(async () => identity.close());
+  closers.defer(() => identity.close());
   const audit = openAuditLog(configuration.auditFile, system, closers);
   const { replicaName } = configuration;
   const tracing = await openTracing({ ...system, replicaName, definitions, schema }, closers);
   const deliveries = new Deliveries(timers.now, tracing?.writes);
   const heap = system.heap ?? new HeapWatch();
-  closers.push(async () => heap[Symbol.dispose]());
+  closers.use(heap);
   const lateRemovals = definitions.collections.some(({ migrate }) => migrate) ? new LateRemovals() : undefined;
   const minimums = haveMinimums(definitions.collections) ? new (await loadMinimums()).Minimums(definitions) : undefined;
   const newCounterGuard = minimums && (() => minimums.newGuard(store.replica));
@@ -114,10 +114,10 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   if (store.openTraceChannel) tracing?.writes.connect(store.openTraceChannel);
   const base = { configuration, definitions, system, store, identity, tracing, deliveries, heap };
   const siteRights = new SiteRights({ definitions, replica: store.replica, isOpen: identity.isOpen, timers, logger });
-  closers.push(async () => siteRights[Symbol.dispose]());
+  closers.use(siteRights);
   const rightsOf = siteRights.of;
   const upgradeCheck = new UpgradeCheck({ definitions, store, timers, logger });
-  closers.push(async () => upgradeCheck[Symbol.dispose]());
+  closers.use(upgradeCheck);
   const parts = {
     ...base,
     schema,
@@ -131,7 +131,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
     ...(await openAttachments(base, closers)),
   };
   const jobs = openJobs(parts, endpoints, lateRemovals);
-  closers.push(() => jobs.close());
+  closers.defer(() => jobs.close());
   const dismissals = new Dismissals();
   const sites = openSites(parts, jobs, dismissals, closers);
   const cutOff = await openCutOff(parts, sites.hubContact, closers);
@@ -145,7 +145,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
     { ...jobs.figures, backups: parts.backups.report },
     closers,
   );
-  closers.push(() => http.close());
+  closers.defer(() => http.close());
   const { replica } = store;
   const handOver = () => Promise.all([jobs.close(), replica.handOver()]);
   const milliseconds = configuration.shutdownDelaySeconds * 1_000;
@@ -158,17 +158,17 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
 function attachAuthenticate(
   { configuration, definitions, store, system }: JobParts,
   running: Pick<Host, 'access' | 'ready' | 'reauthenticate'>,
-  closers: Closers,
+  closers: AsyncDisposableStack,
 ): void {
   const { authenticate } = configuration.identity;
   if (!isAttachable(authenticate)) return;
   const attached = authenticate[attach]({ ...running, definitions, replica: store.replica, timers: system.timers });
-  closers.push(async () => attached[Symbol.dispose]());
+  closers.use(attached);
 }
 
-function drainOnce(options: DrainOptions, replica: Replica, closers: Closers): Tideline['drain'] {
+function drainOnce(options: DrainOptions, replica: Replica, closers: AsyncDisposableStack): Tideline['drain'] {
   const closing = new AbortController();
-  closers.push(async () => closing.abort());
+  closers.defer(() => closing.abort());
   let drained: Promise<void> | undefined;
   return async () => {
     // A replica that is still starting has no clients and no leases.
@@ -177,10 +177,14 @@ function drainOnce(options: DrainOptions, replica: Replica, closers: Closers): T
   };
 }
 
-function openAuditLog(path: string | undefined, { logger, timers }: System, closers: Closers): AuditLog | undefined {
+function openAuditLog(
+  path: string | undefined,
+  { logger, timers }: System,
+  closers: AsyncDisposableStack,
+): AuditLog | undefined {
   if (path === undefined) return undefined;
   const file = openAuditFile(path, logger);
-  closers.push(async () => file.close());
+  closers.defer(() => file.close());
   return new AuditLog(file.write, timers.now);
 }
 
@@ -191,7 +195,7 @@ async function openWatchedStore(
   { timers, random, heapBytes, logger, turns, timing, reads, environment, openStore }: System,
   watchers: Pick<StoreOptions, 'writeObserver' | 'lateRemovals' | 'newCounterGuard'>,
   heap: HeapWatch,
-  closers: Closers,
+  closers: AsyncDisposableStack,
 ): Promise<Store> {
   const { dataFolder, redisUrl, namespace, hub } = configuration;
   const options: StoreOptions = {
@@ -233,13 +237,13 @@ function startOnceReady(
   parts: JobParts & { readonly cutOff: CutOff | undefined },
   sites: Sites,
   jobs: ReturnType<typeof openJobs>,
-  closers: Closers,
+  closers: AsyncDisposableStack,
 ): Promise<void> {
   const { definitions, identity, attachments, collector, upgradeCheck } = parts;
   const { replica } = parts.store;
   const { logger } = parts.system;
   let isClosing = false;
-  closers.push(async () => {
+  closers.defer(async () => {
     isClosing = true;
   });
   const ready = replica.ready.then(async () => {

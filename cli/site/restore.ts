@@ -5,7 +5,7 @@ import { ConfigurationError } from '../../common/errors.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { openParts } from '../../replica/store/closers.ts';
+import { openParts } from '../../replica/store/open-parts.ts';
 import { blobAt, blobsFolder, findBackup } from '../../server/backup/backup-list.ts';
 import { forEachFile } from '../../server/backup/contents.ts';
 import { checkComplete } from '../../server/backup/gaps.ts';

@@ -20,8 +20,8 @@ import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
 import { memoryTables } from '../table/memory.ts';
 import type { Seed } from '../table/seed.ts';
-import { type Closers, openParts } from './closers.ts';
 import { turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
+import { openParts } from './open-parts.ts';
 
 /**
  * Beside its place, a store takes the options of a replica. By default, it has the clock and the memory of this
@@ -80,13 +80,13 @@ export function openStore(options: StoreOptions): Promise<Store> {
     const { turns = processTurns } = options;
     const kind = url === undefined ? 'EMBEDDED' : 'REPLICA';
     const folder = path === undefined ? undefined : await openDataFolder({ path, kind, namespace, turns });
-    if (folder !== undefined) closers.push(() => folder.close());
+    if (folder !== undefined) closers.defer(() => folder.close());
     if (folder !== undefined) await removeIncoming(folder);
     const warning = folder && (await networkWarning(folder.path));
     if (warning !== undefined) logger.warn({}, warning);
     const site =
       url === undefined ? undefined : (await import('../redis/site.ts')).openRedisSite({ url, namespace, logger });
-    if (site !== undefined) closers.push(() => site.close());
+    if (site !== undefined) closers.defer(() => site.close());
     const recentDocumentBytes = recentDocumentBytesIn(heapBytes);
     const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger, turns };
     if (folder?.embedded && site) {
@@ -103,7 +103,7 @@ export function openStore(options: StoreOptions): Promise<Store> {
       tables: folder?.tables ?? memoryTables,
       seed: seed && awaitedAtClose(seed, closers),
     });
-    closers.push(() => replica.close());
+    closers.defer(() => replica.close());
     const { channel, openPresenceChannel, openTraceChannel, usage, leases, memoryLimit } = site ?? {};
     const siteHead = site && (() => site.log.head());
     return { replica, channel, openPresenceChannel, openTraceChannel, usage, leases, memoryLimit, folder, siteHead };
@@ -111,9 +111,9 @@ export function openStore(options: StoreOptions): Promise<Store> {
 }
 
 /** A replica closes without waiting for its start, but the copy must be gone before another process has the folder. */
-function awaitedAtClose(seed: Seed, closers: Closers): Seed {
+function awaitedAtClose(seed: Seed, closers: AsyncDisposableStack): Seed {
   let running: ReturnType<Seed> | undefined;
-  closers.push(async () => void (await running?.catch(() => undefined)));
+  closers.defer(async () => void (await running?.catch(() => undefined)));
   return (check, signal) => {
     signal.throwIfAborted();
     running = seed(check, signal);

@@ -2,7 +2,7 @@
 import type { ImportFile } from '../../definitions/app-modules.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { openParts } from '../../replica/store/closers.ts';
+import { openParts } from '../../replica/store/open-parts.ts';
 import type { ProcessConfiguration } from '../config/configuration.ts';
 import { openCertificate } from '../http/certificate.ts';
 import { createListener } from '../http/listener.ts';
@@ -38,11 +38,11 @@ export function serve(
   return openParts(async (closers) => {
     const definitions = await loadDefinitions(definitionsFile, importFile);
     const certificate = files && (await openCertificate({ files, logger: system.logger }));
-    closers.push(async () => certificate?.close());
+    closers.defer(() => certificate?.close());
     const tideline = await openTideline(configuration, definitions, system);
     const listener = createListener(tideline, certificate, configuration.idleSeconds * 1_000);
     const nextTurn = shutdownDelaySeconds > 0 ? () => tideline.replica.turns.later() : undefined;
-    closers.push(() => listener.close(tideline.close, nextTurn));
+    closers.defer(() => listener.close(tideline.close, nextTurn));
     const { replica, ready, drain } = tideline;
     // A proxy without health checks passes over a closed port, but hands the refusals of a starting server to clients.
     if (shutdownDelaySeconds > 0)
