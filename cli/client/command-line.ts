@@ -1,7 +1,7 @@
 /** The options and helpers shared by the command-line clients. */
 import { InvalidArgumentError, Option } from 'commander';
 import { onEndingSignal } from '../../server/process/signals.ts';
-import { parseMarked } from './exact-json.ts';
+import { parseForRequest } from './exact-json.ts';
 import type { Document } from './reading.ts';
 import { isRecord } from './server.ts';
 
@@ -49,8 +49,8 @@ export const wholeNumber =
 
 export function jsonObject(text: string): Document {
   try {
-    const value = parseMarked(text);
-    if (isRecord(value)) return value;
+    const value = parseForRequest(text);
+    if (isRecord(value) && !JSON.isRawJSON(value)) return value;
   } catch (error) {
     throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
   }

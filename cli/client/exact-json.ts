@@ -5,6 +5,7 @@
  */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { decimalFrom, decimalKey } from '../../replica/values/decimal.ts';
+import { withNumbersRead } from '../../replica/values/json-numbers.ts';
 
 /** A value that the API cannot hold or that has several meanings, or a text that is nested too deeply. */
 export class JsonProblem extends Error {
@@ -24,53 +25,19 @@ export class JsonProblem extends Error {
   }
 }
 
-const jsonNumber = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?`;
-const onlyNumber = new RegExp(`^${jsonNumber}$`);
-const mark = new RegExp(String.raw`\{"\$number":"(${jsonNumber})"\}`, 'g');
-
-/** Quotes, brackets and numbers: enough to distinguish strings from the rest. */
-const token = /["{}[\]]|-?\d[\d.eE+-]*/g;
-
-/**
- * Replaces the numbers in a text, which need not be valid JSON. Leaves strings alone.
- * @throws {JsonProblem} if brackets nest deeper than a document may
- */
-function rewriteNumbers(text: string, rewrite: (number: string) => string): string {
-  let result = '';
-  let taken = 0;
-  let depth = 0;
-  token.lastIndex = 0;
-  for (let match = token.exec(text); match !== null; match = token.exec(text)) {
-    const [found] = match;
-    if (found === '"') {
-      token.lastIndex = endOfString(text, match.index);
-    } else if (found === '{' || found === '[') {
-      depth += 1;
-      // The document itself does not count as a level.
-      if (depth > documentLimits.documentDepth + 1) {
-        throw new JsonProblem(`it is nested more than ${documentLimits.documentDepth} levels deep`);
-      }
-    } else if (found === '}' || found === ']') {
-      depth -= 1;
-    } else {
-      const rewritten = rewrite(found);
-      if (rewritten === found) continue;
-      result += text.slice(taken, match.index) + rewritten;
-      taken = token.lastIndex;
-    }
-  }
-  return taken === 0 ? text : result + text.slice(taken);
+/** @param read gives the value of a number that a double would not print again as it stands, such as 1.50 */
+function parse(text: string, read: (number: string) => unknown): unknown {
+  const json: unknown = JSON.parse(text);
+  // The document itself does not count as a level.
+  if (isDeeperThan(documentLimits.documentDepth + 1, json))
+    throw new JsonProblem(`it is nested more than ${documentLimits.documentDepth} levels deep`);
+  return withNumbersRead(json, text, () => true, read);
 }
 
-/** @returns the index after the closing quote; the length of the text if there is none */
-export function endOfString(text: string, start: number): number {
-  for (let quote = text.indexOf('"', start + 1); quote !== -1; quote = text.indexOf('"', quote + 1)) {
-    let backslashes = 0;
-    while (text[quote - 1 - backslashes] === '\\') backslashes += 1;
-    if (backslashes % 2 === 0) return quote + 1;
-  }
-  return text.length;
-}
+const isDeeperThan = (levels: number, json: unknown): boolean =>
+  typeof json === 'object' &&
+  json !== null &&
+  (levels === 0 || Object.values(json).some((member) => isDeeperThan(levels - 1, member)));
 
 /**
  * Like JSON.parse, but integers that a double cannot hold become the API's `{"$int64": "…"}` or `{"$uint64": "…"}`.
@@ -78,33 +45,37 @@ export function endOfString(text: string, start: number): number {
  * a document
  * @throws {SyntaxError} the text is not JSON
  */
-export const parseExactly = (text: string): unknown => JSON.parse(rewriteNumbers(text, exactNumber));
+export const parseExactly = (text: string): unknown => parse(text, numberOf);
+
+/** Like parseExactly, but JSON.stringify writes a fraction back as it stands: it may be meant for a decimal. */
+export const parseForRequest = (text: string): unknown =>
+  parse(text, (number) => (/^-?\d+$/.test(number) ? numberOf(number) : JSON.rawJSON(number)));
 
 /**
- * Wraps each number that a double would not print again as it stands, such as 1.50, in `{"$number": "1.50"}`.
+ * Wraps each number that a double would not print again as it stands in `{"$number": "1.50"}`.
  * @throws {JsonProblem} there are too many levels for a document
+ * @throws {SyntaxError} the text is not JSON
  */
-export const withNumbersMarked = (text: string): string =>
-  rewriteNumbers(text, (number) => (isLeftAlone(number) ? number : `{"$number":"${number}"}`));
+export function parseMarked(text: string): { readonly value: unknown; readonly hasMarks: boolean } {
+  let hasMarks = false;
+  const value = parse(text, ($number) => {
+    hasMarks = true;
+    return { $number };
+  });
+  return { value, hasMarks };
+}
 
-/** Like parseExactly, but marks a fraction that a double would not print again: it may be meant for a decimal. */
-export const parseMarked = (text: string): unknown =>
-  JSON.parse(
-    withNumbersMarked(rewriteNumbers(text, (number) => (/^-?\d+$/.test(number) ? exactNumber(number) : number))),
+/** Writes the numbers that parseMarked has wrapped as they stood. */
+export const stringifyMarked = (json: unknown): string =>
+  JSON.stringify(json, (_key, value) =>
+    isJsonNumber(String(value?.$number)) && Object.keys(value).length === 1 ? JSON.rawJSON(value.$number) : value,
   );
 
-/** Undoes the marks. Within a string, their quotes would be escaped. */
-export const withNumbersUnmarked = (json: string): string => json.replace(mark, '$1');
-
-const exactNumber = (number: string): string => (isLeftAlone(number) ? number : JSON.stringify(numberOf(number)));
-
-export const isJsonNumber = (text: string): boolean => onlyNumber.test(text);
+export const isJsonNumber = (text: string): boolean => /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(text);
 
 /** Whether a double prints another number than this decimal. */
 export const isLostInDouble = (decimal: string): boolean =>
   decimalKey(decimal) !== decimalKey(decimalFrom(String(Number(decimal))) ?? '');
-
-const isLeftAlone = (number: string): boolean => String(Number(number)) === number || !isJsonNumber(number);
 
 /**
  * The API's value for a number of JSON.
@@ -137,11 +108,15 @@ export function digitsOf(value: unknown): string | undefined {
 /**
  * Like JSON.stringify, but writes a large integer in a double as a float, so that it is read back as the same double.
  */
-export const stringifyExactly = (value: unknown): string => rewriteNumbers(JSON.stringify(value), exportedNumber);
-
-function exportedNumber(number: string): string {
-  const value = Number(number);
-  return Number.isInteger(value) && !Number.isSafeInteger(value) ? value.toExponential() : number;
+export function stringifyExactly(value: unknown): string {
+  const text = JSON.stringify(value);
+  // A replacer makes JSON.stringify several times slower.
+  return /(?:^|[:,[])-?\d{16}/.test(text) ? JSON.stringify(value, withExponent) : text;
 }
+
+const withExponent = (_key: string, value: unknown): unknown =>
+  typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)
+    ? JSON.rawJSON(value.toExponential())
+    : value;
 
 const shortened = (number: string): string => (number.length > 40 ? `${number.slice(0, 40)}…` : number);

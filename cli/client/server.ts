@@ -1,7 +1,6 @@
 /** A client for a running server's GraphQL API: one request at a time, retried while the server is away. */
 import { commandLimits } from '../../common/limits/commands.ts';
 import { printable } from '../../common/printable.ts';
-import { withNumbersUnmarked } from './exact-json.ts';
 
 /** The server processed the request and refused it. */
 export class RefusedError extends Error {
@@ -75,7 +74,7 @@ export class Server {
 
   /** Like `ask`. @param variables a JSON object */
   askWithJson(query: string, variables: string, extensions = {}): Promise<Record<string, unknown>> {
-    return this.#patiently(() => this.#askOnce(query, withNumbersUnmarked(variables), extensions));
+    return this.#patiently(() => this.#askOnce(query, variables, extensions));
   }
 
   /**

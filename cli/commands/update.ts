@@ -14,7 +14,6 @@ import {
   urlOption,
   wholeNumber,
 } from '../client/command-line.ts';
-import { withNumbersUnmarked } from '../client/exact-json.ts';
 import { quoted } from '../client/notation.ts';
 import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import type { Document } from '../client/reading.ts';
@@ -89,7 +88,7 @@ async function writeAll(
 }
 
 function commandFrom(collection: string, { where, set, url }: Options, cursor: string | undefined): string {
-  const typed = (json: Document) => quoted(withNumbersUnmarked(JSON.stringify(json)));
+  const typed = (json: Document) => quoted(JSON.stringify(json));
   const selected = where === undefined ? '--all' : `--where ${typed(where)}`;
   const change = set === undefined ? '--remove' : `--set ${typed(set)}`;
   const from = cursor === undefined ? '' : ` --after ${quoted(cursor)}`;

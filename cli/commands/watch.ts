@@ -5,7 +5,6 @@ import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { bearerIn, jsonObject, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
-import { withNumbersUnmarked } from '../client/exact-json.ts';
 import { type Mark, type Row, tableOf } from '../client/live-table.ts';
 import { count } from '../client/progress.ts';
 import type { Document } from '../client/reading.ts';
@@ -41,13 +40,6 @@ const liveQuery = /* GraphQL */ `
   }
 `;
 
-/** Sends the numbers of a filter with all their digits. */
-class ExactSocket extends WebSocket {
-  override send(message: string): void {
-    super.send(withNumbersUnmarked(message));
-  }
-}
-
 export const command = new Command('watch')
   .description('Shows the documents of a collection as a table that follows every change.')
   .argument('<collection>')
@@ -65,7 +57,7 @@ async function watch(collection: string, { where, order = '_id', descending, fir
   let drawnLines = 0;
   const client = createClient({
     url: url.replace(/^http/, 'ws'),
-    webSocketImpl: ExactSocket,
+    webSocketImpl: WebSocket,
     connectionParams: secret === undefined ? {} : { authorization: `Bearer ${secret}` },
     retryAttempts: Number.POSITIVE_INFINITY,
     // A server that refuses the secret refuses it again.

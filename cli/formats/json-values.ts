@@ -1,6 +1,6 @@
 /** Reads JSON of a file as the fields of a definition want it. */
 import { decimalFrom } from '../../replica/values/decimal.ts';
-import { isJsonNumber, JsonProblem, numberOf, withNumbersMarked } from '../client/exact-json.ts';
+import { isJsonNumber, JsonProblem, numberOf, parseMarked } from '../client/exact-json.ts';
 import { type Field, keyOrReference, memberOf, storedKey } from '../client/fields.ts';
 import { Doubt, type Notation } from '../client/notation.ts';
 import { isRecord } from '../client/server.ts';
@@ -13,9 +13,8 @@ import { isNumeric, isText, takesEmptyText, valueOfText } from './spelled-values
  * @throws {JsonProblem} @throws {SyntaxError}
  */
 export function readJson(text: string, field: Field | undefined, notation: Notation): unknown {
-  const marked = withNumbersMarked(text);
-  const value: unknown = JSON.parse(marked);
-  if (field === undefined && !marked.includes('"$')) return value;
+  const { value, hasMarks } = parseMarked(text);
+  if (field === undefined && !hasMarks && !text.includes('"$')) return value;
   return read(value, field, notation);
 }
 

@@ -9,6 +9,7 @@ import { documentLimits } from '../../common/limits/documents.ts';
 import { jsonLimits } from '../../common/limits/json.ts';
 import { codeUnitAt } from './code-units.ts';
 import { keepsDigits, lostDigits } from './integer-digits.ts';
+import { withNumbersRead } from './json-numbers.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber, numberFrom } from './long-number.ts';
 
@@ -57,89 +58,40 @@ const tooManyValues = `a request may have at most ${jsonLimits.requestValues} JS
 export const hasManyDigits = (text: string): boolean =>
   /(?:^|[:,[])\s*-?(?:[\d.]{16}|[\d.]{1,15}[eE]-\d{3})/.test(text);
 
-/** How far an array or an object has been read: the index of the item, or where the last key is in the text. */
-type Place = { index: number } | { keyStart: number; keyEnd: number };
-
 /**
- * @param text valid JSON
+ * @param text valid JSON that has passed jsonProblem
  * @param argument the name of the whole text in errors, such as `metadata`
  * @param within keys to leave out of the names in errors: `variables` is not part of an argument's name
  * @throws {BadUserInputError} if a double cannot hold one of the integers
  */
 export function checkIntegers(text: string, argument: string, within: readonly string[] = []): void {
-  eachNumber(text, (found, places) => {
-    if (found.length >= 16 && /^-?\d+$/.test(found) && !keepsDigits(found))
-      throw new BadUserInputError(nameOf(argument, keysOf(text, places), within), lostDigits(found));
-  });
-}
-
-/** Puts a LongNumber in the place of each member that JSON.parse has rounded. @param json parsed from the text */
-export function keepDigits(json: unknown, text: string): void {
-  const holders = new WeakMap<Place, unknown>();
-  const holderAt = (places: readonly Place[], depth: number): unknown => {
-    const [place, above] = [places[depth], places[depth - 1]];
-    if (place === undefined || above === undefined) return json;
-    if (!holders.has(place)) holders.set(place, ownMember(holderAt(places, depth - 1), keyOf(text, above)));
-    return holders.get(place);
-  };
-  eachNumber(text, (found, places) => {
-    const [number, place] = [numberFrom(found), places.at(-1)];
-    if (!(number instanceof LongNumber) || place === undefined) return;
-    const [holder, key] = [holderAt(places, places.length - 1), keyOf(text, place)];
-    // Of a key that is there twice, JSON.parse keeps the last.
-    if (ownMember(holder, key) === number.valueOf()) Reflect.set(Object(holder), key, number);
-  });
-}
-
-const ownMember = (holder: unknown, key: string): unknown =>
-  typeof holder === 'object' && holder !== null && Object.hasOwn(holder, key) ? Reflect.get(holder, key) : undefined;
-
-/**
- * Visits the numbers of a text, if any may be long. Iterative: deep nesting cannot overflow the stack.
- * @param text valid JSON, so each token can be classified without its context
- */
-function eachNumber(text: string, visit: (found: string, places: readonly Place[]) => void): void {
   if (!hasManyDigits(text)) return;
-  const places: Place[] = [];
-  const token = /[{}[\],"]|-?\d[\d.eE+-]*/g;
-  let expectsKey = false;
-  for (let match = token.exec(text); match !== null; match = token.exec(text)) {
-    const [found] = match;
-    const place = places.at(-1);
-    switch (found) {
-      case '{':
-        places.push({ keyStart: 0, keyEnd: 0 });
-        expectsKey = true;
-        break;
-      case '[':
-        places.push({ index: 0 });
-        expectsKey = false;
-        break;
-      case '}':
-      case ']':
-        places.pop();
-        expectsKey = false;
-        break;
-      case ',':
-        expectsKey = place !== undefined && 'keyStart' in place;
-        if (place !== undefined && 'index' in place) place.index += 1;
-        break;
-      case '"':
-        token.lastIndex = endOfString(text, match.index);
-        if (expectsKey && place !== undefined && 'keyStart' in place) {
-          place.keyStart = match.index;
-          place.keyEnd = token.lastIndex;
-        }
-        expectsKey = false;
-        break;
-      default:
-        visit(found, places);
-    }
-  }
+  const isLost = (digits: string) => /^-?\d+$/.test(digits) && !keepsDigits(digits);
+  const lost = firstLongNumber(withNumbersRead(undefined, text, isLost, (digits) => new LongNumber(digits)));
+  if (lost === undefined) return;
+  // The response has no room for every level that a request may nest.
+  const keys = lost.keys.slice(0, documentLimits.documentDepth);
+  throw new BadUserInputError(nameOf(argument, keys, within), lostDigits(lost.digits));
 }
+
+function firstLongNumber(json: unknown): { readonly keys: readonly string[]; readonly digits: string } | undefined {
+  if (json instanceof LongNumber) return { keys: [], digits: json.digits };
+  if (typeof json !== 'object' || json === null) return undefined;
+  for (const [key, member] of Object.entries(json)) {
+    const found = firstLongNumber(member);
+    if (found !== undefined) return { ...found, keys: [key, ...found.keys] };
+  }
+  return undefined;
+}
+
+/** The JSON with a LongNumber in the place of each number that JSON.parse has rounded. @param json parsed from the text */
+export const keepDigits = <Json>(json: Json, text: string): Json =>
+  hasManyDigits(text) ? withNumbersRead(json, text, isRounded, numberFrom) : json;
+
+const isRounded = (digits: string): boolean => numberFrom(digits) instanceof LongNumber;
 
 /** @returns the index after the closing quote; without one, the text's end */
-function endOfString(text: string, start: number): number {
+export function endOfString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); end !== -1; end = text.indexOf('"', end + 1)) {
     let backslashes = 0;
     while (codeUnitAt(text, end - 1 - backslashes) === backslash) backslashes += 1;
@@ -147,13 +99,6 @@ function endOfString(text: string, start: number): number {
   }
   return text.length;
 }
-
-/** Stops at the depth of a document: the response has no room for every level that a request may nest. */
-const keysOf = (text: string, places: readonly Place[]): readonly string[] =>
-  places.slice(0, documentLimits.documentDepth).map((place) => keyOf(text, place));
-
-const keyOf = (text: string, place: Place): string =>
-  'index' in place ? String(place.index) : String(JSON.parse(text.slice(place.keyStart, place.keyEnd)));
 
 function nameOf(argument: string, keys: readonly string[], within: readonly string[]): string {
   const isWithin = keys.length > within.length && within.every((key, depth) => key === keys[depth]);

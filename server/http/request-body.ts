@@ -71,8 +71,7 @@ function parse(bytes: Buffer): unknown {
   }
   if (!hasManyDigits(text)) return body;
   checkIntegers(text, '', ['variables']);
-  keepDigits(body, text);
-  return body;
+  return keepDigits(body, text);
 }
 
 /**

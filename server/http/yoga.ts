@@ -153,8 +153,7 @@ function searchParameters(req: IncomingMessage): Parameters {
     try {
       const object = JSON.parse(text);
       checkIntegers(text, name === 'variables' ? '' : name);
-      keepDigits(object, text);
-      return object;
+      return keepDigits(object, text);
     } catch (error) {
       throw error instanceof SyntaxError ? requestError(`${name} is not valid JSON`, 'BAD_REQUEST') : error;
     }

@@ -2,27 +2,26 @@
 import { jsonFromValue, objectFromJson } from '../../replica/values/json.ts';
 import { maximumUint64, minimumInt64, type ValueObject } from '../../replica/values/value.ts';
 
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
 /**
  * An integer above 2^53 becomes a bigint; one of more than 64 bits becomes the text of its digits.
  * @param argument the name of the claims in errors
  * @throws {SyntaxError} @throws {BadUserInputError} it is no object, or a claim cannot be a value
  */
 export function parseClaims(text: string, argument: string): ValueObject {
-  // First as it is: the error quotes the text, and the pattern relies on valid JSON.
-  const rounded: unknown = JSON.parse(text);
-  const exact = text.replace(stringOrNumber, exactly);
-  return objectFromJson(exact === text ? rounded : JSON.parse(exact), argument);
+  // This refuses a nesting that would overflow the stack of the reviver.
+  const rounded = objectFromJson(JSON.parse(text), argument);
+  return /\d{16}/.test(text) ? objectFromJson(JSON.parse(text, exactly), argument) : rounded;
 }
 
-function exactly(token: string): string {
-  if (!/^-?\d{16,}$/.test(token)) return token;
-  const integer = BigInt(token);
-  if (integer < minimumInt64 || integer > maximumUint64) return `"${token}"`;
-  return `{"${integer < 0 ? '$int64' : '$uint64'}":"${token}"}`;
+function exactly(_key: string, value: unknown, { source = '' }): unknown {
+  if (!/^-?\d{16,}$/.test(source)) return value;
+  const integer = BigInt(source);
+  return integer < minimumInt64 || integer > maximumUint64 ? source : integer;
 }
 
 /** Writes a bigint as a JSON number, as issuers do. */
 export const stringifyClaims = (claims: ValueObject): string =>
-  JSON.stringify(jsonFromValue(claims)).replace(/\{"\$u?int64":"(-?\d+)"\}/g, '$1');
+  JSON.stringify(jsonFromValue(claims), (_key, value) => {
+    const digits: unknown = value?.$int64 ?? value?.$uint64;
+    return typeof digits === 'string' && Object.keys(value).length === 1 ? JSON.rawJSON(digits) : value;
+  });

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { keepDigits } from '../../replica/values/json-text.ts';
+import { jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import { checkOpenTo } from '../../resolvers/open-collections.ts';
 import type { Endpoints, GetEndpoint, PostEndpoint } from './endpoint.ts';
 import { fieldsAnswer } from './fields.ts';
@@ -100,10 +100,10 @@ export function endpointsOf({ definitions, isSchemaPublic, isTrustedOnly, isOpen
 function whereIn(parameters: URLSearchParams): unknown {
   const text = parameters.get('where');
   if (text === null) return undefined;
+  const problem = jsonProblem(text);
+  if (problem !== undefined) throw new BadUserInputError('where', problem);
   try {
-    const where: unknown = JSON.parse(text);
-    keepDigits(where, text);
-    return where;
+    return keepDigits(JSON.parse(text), text);
   } catch {
     throw new BadUserInputError('where', 'is not valid JSON');
   }

@@ -42,8 +42,8 @@ export function requestIn(
     noteFailure(options, principal, error.extensions.code);
     return [error];
   }
-  keepDigits({ payload }, withManyDigits);
-  const { query, operationName, variables, extensions } = payload;
+  const { query, operationName } = payload;
+  const { variables, extensions } = keepDigits({ payload }, withManyDigits).payload;
   const documentId = 'documentId' in payload ? payload.documentId : undefined;
   return {
     principal,

@@ -66,8 +66,8 @@ function parsedObject(fieldsByName: ReadonlyMap<string, string>, name: string): 
   const field = fieldsByName.get(name);
   if (field === undefined)
     throw new BadUserInputError(name, 'is missing: see the GraphQL multipart request specification');
-  const { text, value } = jsonOfField(field, name);
-  keepDigits(value, text);
+  const { text, value: rounded } = jsonOfField(field, name);
+  const value = keepDigits(rounded, text);
   if (Array.isArray(value) && name === 'operations') {
     throw new BadUserInputError(name, 'must be one operation: batches cannot be sent as multipart');
   }

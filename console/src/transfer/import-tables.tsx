@@ -1,7 +1,7 @@
 import { Alert, Stack, Table, Text } from '@mantine/core';
 import { TriangleAlert } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { withNumbersUnmarked } from '../../../cli/client/exact-json.ts';
+import { stringifyMarked } from '../../../cli/client/exact-json.ts';
 import type { Document } from '../../../cli/client/reading.ts';
 import { formatCount } from '../components/formats.ts';
 import { sentenceOf } from '../components/states.tsx';
@@ -38,7 +38,7 @@ function Titled({ title, head, children }: { title: string; head: readonly strin
 export function PreviewTable({ documents }: { readonly documents: readonly Document[] }) {
   const names = [...new Set(documents.flatMap(Object.keys))].slice(0, previewColumns);
   const cellOf = (document: Document, name: string) =>
-    Object.hasOwn(document, name) && withNumbersUnmarked(JSON.stringify(document[name])).slice(0, previewCharacters);
+    Object.hasOwn(document, name) && stringifyMarked(document[name]).slice(0, previewCharacters);
   return (
     <Titled title="The first documents" head={names}>
       {[...documents.entries()].map(([place, document]) => (

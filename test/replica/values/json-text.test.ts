@@ -66,9 +66,11 @@ describe('the JSON of a request', () => {
   });
 
   it('may be large and deeply nested', () => {
-    const levels = 100_000;
+    const levels = jsonLimits.requestDepth / 2;
     const deep = `${'[{"a":'.repeat(levels)}9007199254740993${'}]'.repeat(levels)}`;
     expect(refusedArgument(deep)).toMatch(/^0(\.a\.0)+\.a$/);
+    const unchecked = (jsonLimits.smallJsonCharacters - 16) / 2;
+    expect(refusedArgument(`${'['.repeat(unchecked)}9007199254740993${']'.repeat(unchecked)}`)).toMatch(/^0(\.0)+$/);
     expect(refusedArgument(`["${'1\\"'.repeat(5_000_000)}", "12345678901234567"]`)).toBeUndefined();
   });
 });
