@@ -139,8 +139,10 @@ export class RulePlans {
       if (hasLateIndexes(this.#reader, collection)) yield* awaitIndexes(this.#reader, collection, behind.filter);
       const { documents, isExact } = costOfMatching(this.#reader, collection, behind.filter);
       if (documents <= most) {
-        const search = this.#lists.get(nameOf(join)) ?? new SharedSteps(this.#idsOf(join, behind.filter));
-        this.#lists.set(nameOf(join), search);
+        const search = this.#lists.getOrInsertComputed(
+          nameOf(join),
+          () => new SharedSteps(this.#idsOf(join, behind.filter)),
+        );
         lists.set(join, { kind: 'in', path: pathOfJoin(join), values: yield* search.all() });
       } else {
         const share = documents / this.#reader.count(collection);

@@ -153,8 +153,7 @@ function addWitness(byId: Map<string, Witnesses>, past: Past, behind: Timeline, 
   for (const joinedId of new Set(moments.flatMap(({ joined }) => joined))) {
     const counts = moments.map(({ joined }) => Number(joined.includes(joinedId)));
     if (!counts.includes(0)) continue;
-    const witnesses = byId.get(joinedId) ?? { ids: new Set(), first: 0, growth: new Map() };
-    byId.set(joinedId, witnesses);
+    const witnesses = byId.getOrInsertComputed(joinedId, () => ({ ids: new Set(), first: 0, growth: new Map() }));
     witnesses.ids.add(id);
     witnesses.first += counts[0] ?? 0;
     for (const [at, { position }] of moments.entries()) {

@@ -30,12 +30,7 @@ export function rightsByRules(
   const admin = everyRight(definitions);
   const { roles, claims } = usedBy(definitions);
   const ways = waysBack(definitions.collections);
-  const retiredByCollection = new Map<string, GuardedField[]>();
-  for (const field of retired) {
-    const fields = retiredByCollection.get(field.collection) ?? [];
-    fields.push(field);
-    retiredByCollection.set(field.collection, fields);
-  }
+  const retiredByCollection = Map.groupBy(retired, ({ collection }) => collection);
   const reach: Reach = {
     hiding,
     followsReferences: followsReferences(definitions) || ![...hiding.values()].every(isPlain),

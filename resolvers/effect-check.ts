@@ -24,8 +24,7 @@ class RowSet {
   readonly #idsByCollection = new Map<string, Set<string>>();
 
   add({ collection, id }: DocumentKey): void {
-    const ids = this.#idsByCollection.get(collection) ?? new Set();
-    this.#idsByCollection.set(collection, ids.add(id));
+    this.#idsByCollection.getOrInsertComputed(collection, () => new Set()).add(id);
   }
 
   has({ collection, id }: DocumentKey): boolean {

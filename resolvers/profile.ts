@@ -122,12 +122,7 @@ class FieldProfile implements ReadObserver {
     this.#first ??= new FieldProfile(this.#profile, this, key);
     if (this.#first.#key === key) return this.#first;
     this.#below ??= new Map();
-    let field = this.#below.get(key);
-    if (field === undefined) {
-      field = new FieldProfile(this.#profile, this, key);
-      this.#below.set(key, field);
-    }
-    return field;
+    return this.#below.getOrInsertComputed(key, () => new FieldProfile(this.#profile, this, key));
   }
 
   during<Result>(work: () => Result): Result {

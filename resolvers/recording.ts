@@ -65,9 +65,7 @@ export class Recording<Owner, Result extends Outcome> {
     const contexts = new Map<Owner, Context>();
     const at = (path: ResponsePath | undefined): Context => {
       const owner = ownerAt(path);
-      const context = contexts.get(owner) ?? this.#recorded(base, asAdmin, this.#recorderOf(owner), at);
-      contexts.set(owner, context);
-      return context;
+      return contexts.getOrInsertComputed(owner, () => this.#recorded(base, asAdmin, this.#recorderOf(owner), at));
     };
     const noted = (result: Result) => {
       this.hasFailed ||= result.errors !== undefined;
@@ -103,8 +101,7 @@ export class Recording<Owner, Result extends Outcome> {
   }
 
   #recorderOf(owner: Owner): Recorder {
-    const reads = this.reads.get(owner) ?? new Map<string, Read>();
-    this.reads.set(owner, reads);
+    const reads = this.reads.getOrInsertComputed(owner, () => new Map());
     return {
       mayShow: this.#earlier.mayShow,
       readsAnywhere: this.#earlier.readsAnywhere,

@@ -72,10 +72,9 @@ export class WatchedParts implements ReadsListener<Part>, Disposable {
       this.owners.delete(id);
     }
     for (const { document } of [...change.inserted, ...change.updated]) {
-      const part = this.owners.get(document.id) ?? newPart(document.id);
+      const part = this.owners.getOrInsertComputed(document.id, () => newPart(document.id));
       part.document = document;
       part.changedIn = number;
-      this.owners.set(document.id, part);
     }
   }
 

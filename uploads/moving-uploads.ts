@@ -28,9 +28,7 @@ export class MovingUploads implements ResumableUploads {
 
   /** @returns the upload if it stays on the disk, as it is over */
   move(id: string): Promise<ResumableUpload | undefined> {
-    const move = this.#movesById.get(id) ?? this.#move(id).finally(() => this.#movesById.delete(id));
-    this.#movesById.set(id, move);
-    return move;
+    return this.#movesById.getOrInsertComputed(id, () => this.#move(id).finally(() => this.#movesById.delete(id)));
   }
 
   async #move(id: string): Promise<ResumableUpload | undefined> {

@@ -30,11 +30,11 @@ interface SessionOptions {
 
 export class UploadSession implements AsyncDisposable {
   readonly maximumFileBytes: number;
+  readonly #end = Promise.withResolvers<void>();
   /** Resolves once the session is disposed. */
-  readonly ended: Promise<void>;
+  readonly ended = this.#end.promise;
   /** The size of all files received so far. */
   storedBytes = 0;
-  #end: () => void = () => {};
   readonly #options: SessionOptions;
   readonly #receiving: Promise<unknown>[] = [];
   readonly #received: ReceivedFile[] = [];
@@ -43,9 +43,6 @@ export class UploadSession implements AsyncDisposable {
   constructor(options: SessionOptions) {
     this.#options = options;
     this.maximumFileBytes = options.maximumFileBytes;
-    this.ended = new Promise((resolve) => {
-      this.#end = resolve;
-    });
   }
 
   /**
@@ -98,7 +95,7 @@ export class UploadSession implements AsyncDisposable {
       for (const { partial } of this.#received.splice(0)) await partial[Symbol.asyncDispose]();
       for (const file of this.#kept.splice(0)) await this.#options.holds.release(file.sha256, file.isUsed);
     } finally {
-      this.#end();
+      this.#end.resolve();
     }
   }
 

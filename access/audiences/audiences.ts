@@ -53,9 +53,7 @@ export class Audiences {
    * join between writes to other collections walk no reference twice. Only for the present version.
    */
   lastingFor(crowd: Crowd): Audiences {
-    const audiences = lasting.get(crowd) ?? new Audiences(this.reader, this.#grants);
-    lasting.set(crowd, audiences);
-    return audiences;
+    return lasting.getOrInsertComputed(crowd, () => new Audiences(this.reader, this.#grants));
   }
 
   isAllSettled(collection: string): boolean {

@@ -71,7 +71,7 @@ export class Grants<Holder> {
     for (const [grant, concerning] of this.#index.concerned(changes))
       for (const [id, more] of growthOf(grant, concerning)) {
         const count = grant.counts?.get(id) ?? 0;
-        if (more !== 0 && (count === 0 || count === more)) turns.set(grant, (turns.get(grant) ?? new Set()).add(id));
+        if (more !== 0 && (count === 0 || count === more)) turns.getOrInsertComputed(grant, () => new Set()).add(id);
       }
     return turns;
   }

@@ -26,8 +26,7 @@ export function route(crowd: Crowd, transition: Transition, latecomer?: Latecome
     const seen = new Map<DocumentChange, SeenChange>();
     for (const [interest, ofInterest] of among ? concernedAmong(among, changes) : crowd.interests.concerned(changes))
       for (const change of ofInterest) {
-        const one = seen.get(change) ?? seenChange(crowd, transition, change);
-        seen.set(change, one);
+        const one = seen.getOrInsertComputed(change, () => seenChange(crowd, transition, change));
         interest.take(one);
       }
   };

@@ -151,9 +151,7 @@ export class Members implements Disposable {
   /** Called for each change that may outdate a held read, before it does so for the host. */
   judge(read: SharedRead, wasCurrent: boolean, isConcerned: (viewer: Viewer) => boolean): void {
     if (this.#members.size === 0) return;
-    const judgement = this.#judged.get(read) ?? { wasCurrent, concerns: [] };
-    judgement.concerns.push(isConcerned);
-    this.#judged.set(read, judgement);
+    this.#judged.getOrInsertComputed(read, () => ({ wasCurrent, concerns: [] })).concerns.push(isConcerned);
     this.wake();
   }
 
@@ -282,14 +280,8 @@ export class Members implements Disposable {
 }
 
 function byCollection(reads: Iterable<SharedRead>): ReadsByCollection {
-  const groups = new Map<string, SharedRead[]>();
-  for (const read of new Set(reads)) {
-    if (read.read.isUnlimited) continue;
-    const group = groups.get(read.collection) ?? [];
-    group.push(read);
-    groups.set(read.collection, group);
-  }
-  return groups;
+  const limited = [...new Set(reads)].filter(({ read }) => !read.isUnlimited);
+  return Map.groupBy(limited, ({ collection }) => collection);
 }
 
 const isOutdated = ({ concerns }: Judgement, viewer: Viewer): boolean =>

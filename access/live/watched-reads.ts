@@ -121,9 +121,7 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
       if (made === current) continue;
       const loseTrack = () => outdated.add(made) && all.set(read, made);
       const take: Interest['take'] = (change) => made.testOf(change)?.(holder.viewer) && loseTrack();
-      const interests = late.get(holder) ?? [];
-      interests.push({ collection: made.collection, filter: made.filter, take, loseTrack });
-      late.set(holder, interests);
+      late.getOrInsert(holder, []).push({ collection: made.collection, filter: made.filter, take, loseTrack });
     }
     for (const [{ viewer }, interests] of late) {
       const changes = changesBetween(view, this.#router.present.reader, viewer.crowd.fields.keys());

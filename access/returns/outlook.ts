@@ -49,7 +49,7 @@ function turnsFrom(grants: Outlook['grants'], viewer: Viewer): GrantTurns<Viewer
     const theirs = new Set(grants[place]);
     const own = new Set(grant.counts?.keys());
     for (const id of [...theirs, ...own])
-      if (theirs.has(id) !== own.has(id)) turns.set(grant, (turns.get(grant) ?? new Set()).add(id));
+      if (theirs.has(id) !== own.has(id)) turns.getOrInsertComputed(grant, () => new Set()).add(id);
   }
   return turns;
 }

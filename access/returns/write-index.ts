@@ -133,8 +133,7 @@ export class WriteIndex {
     const present = this.#written.logged(collection, id);
     if (term !== undefined && this.#judgesAlike(former, present)) return;
     const name = `${collection} ${id}`;
-    const document = this.#documents.get(name) ?? { collection, id, positions: [] };
-    this.#documents.set(name, document);
+    const document = this.#documents.getOrInsertComputed(name, () => ({ collection, id, positions: [] }));
     this.#writes += 1;
     // The order of touches has forgotten the former write, which may have come before recent history.
     if (formerPosition !== undefined && document.positions.at(-1) !== formerPosition)
@@ -143,7 +142,7 @@ export class WriteIndex {
     for (const version of [former, present]) {
       if (version === undefined) continue;
       const keys = term ? this.#keys.behind(term, version) : this.#keys.of(this.#crowd.form.visible, version);
-      for (const key of keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(document));
+      for (const key of keys) this.#byKey.getOrInsertComputed(key, () => new Set()).add(document);
     }
     if (term !== undefined && former !== undefined) this.#keys.remember(term, former);
   }

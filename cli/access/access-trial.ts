@@ -104,9 +104,9 @@ export class SampleDocuments implements DocumentWriter {
   readonly #byCollection = new Map<string, Map<string, StoredDocument>>();
 
   add(collection: string, id: string, fields: ValueObject, isCounter: CounterPaths): void {
-    const documents = this.#byCollection.get(collection) ?? new Map<string, StoredDocument>();
-    this.#byCollection.set(collection, documents);
-    documents.set(id, this.upsert(collection, id, fields, 'MERGE', isCounter));
+    this.#byCollection
+      .getOrInsertComputed(collection, () => new Map())
+      .set(id, this.upsert(collection, id, fields, 'MERGE', isCounter));
   }
 
   get(collection: string, id: string): StoredDocument | undefined {

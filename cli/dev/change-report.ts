@@ -55,12 +55,7 @@ function likelyRenames(before: readonly OutlinedCollection[], after: readonly Ou
 
 /** Pairs each field that has gone with a new one of the same kind in the same map, in the order of the definition. */
 function renamesIn(before: OutlinedCollection, after: OutlinedCollection): readonly string[] {
-  const gone = new Map<string, Field[]>();
-  for (const field of missingIn(after, before)) {
-    const alike = gone.get(placeAndKind(field)) ?? [];
-    alike.push(field);
-    gone.set(placeAndKind(field), alike);
-  }
+  const gone = Map.groupBy(missingIn(after, before), placeAndKind);
   const come = missingIn(before, after).filter(({ hasWas }) => !hasWas);
   return come.flatMap((field) => {
     const former = gone.get(placeAndKind(field))?.shift()?.path.at(-1);

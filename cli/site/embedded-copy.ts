@@ -14,11 +14,8 @@ export async function openEmbedded<Result>(
   use: (replica: Replica) => Promise<Result>,
 ): Promise<Result> {
   if (kind === 'REPLICA') await detachCopy(folder, turns);
-  let fail: (error: Error) => void = () => {};
   // A replica that cannot read its state logs that, and waits for a better one.
-  const failed = new Promise<never>((_, reject) => {
-    fail = reject;
-  });
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   failed.catch(() => {});
   const error = (_: object, problem: string) => fail(new ConfigurationError([`The backup does not open: ${problem}`]));
   const store = await openStore({ folder, namespace, name: restorerName, logger: { info() {}, warn() {}, error } });

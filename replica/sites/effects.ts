@@ -113,8 +113,7 @@ export function* effectOfRefresh(
     let state = typeof listed === 'object' ? listed : undefined;
     for (const [count, at] of document ? touches(document) : []) {
       if (count <= settled) continue;
-      const record = decoded.get(count) ?? records.record(count);
-      decoded.set(count, record);
+      const record = decoded.getOrInsertComputed(count, () => records.record(count));
       if (record === undefined || !isOpen(record)) continue;
       state = replayed(state, isSecondRun(record.delta) ? { ...record, wasVoid: true } : record, at);
     }

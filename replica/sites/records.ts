@@ -111,9 +111,7 @@ export class HubRecords {
     const state = this.document('link');
     if (state === undefined) return noSettings;
     // Only bridges of this site write them.
-    const settings = settingsByState.get(state) ?? ({ ...noSettings, ...documentValue(state) } as Settings);
-    settingsByState.set(state, settings);
-    return settings;
+    return settingsByState.getOrInsertComputed(state, () => ({ ...noSettings, ...documentValue(state) }) as Settings);
   }
 
   get cursor(): Head | undefined {

@@ -28,9 +28,7 @@ export class UnsettledWrites {
       if (delta?.idempotency) this.#countsByKey.set(delta.idempotency.key, count);
       for (const [index, touched] of delta?.operations.entries() ?? []) {
         const key = keyOf(touched);
-        const touches = this.#touches.get(key) ?? [];
-        this.#touches.set(key, touches);
-        touches.push([count, index]);
+        this.#touches.getOrInsert(key, []).push([count, index]);
       }
       yield;
     }

@@ -22,10 +22,9 @@ export class JournaledNumbers {
 
   /** @param number higher than all of this origin that were added before */
   add(origin: Origin, number: number): void {
-    const held = this.#byOrigin.get(origin) ?? { highest: number, numbers: new Set() };
+    const held = this.#byOrigin.getOrInsertComputed(origin, () => ({ highest: number, numbers: new Set() }));
     held.highest = number;
     held.numbers.add(number);
-    this.#byOrigin.set(origin, held);
   }
 
   /** @returns whether it was here */

@@ -60,8 +60,10 @@ export class DocumentTurns {
   #queue(condition: Condition, origin: Origin): void {
     const { milliseconds: range, documents } = transactionLimits.documentTurns;
     const name = nameOf(condition);
-    const line = this.#lines.get(name) ?? { places: new Map<Origin, Place>(), waiting: undefined };
-    this.#lines.set(name, line);
+    const line = this.#lines.getOrInsertComputed(name, () => ({
+      places: new Map<Origin, Place>(),
+      waiting: undefined,
+    }));
     const now = this.#timers.now();
     for (const [other, { until }] of line.places) if (until + range[1] < now) line.places.delete(other);
     const former = line.places.get(origin);

@@ -81,10 +81,7 @@ export class IdempotentRequests implements StateWatcher {
   }
 
   #begin({ key, fingerprint }: IdempotencyKey): Claim {
-    let end = () => {};
-    const ended = new Promise<void>((resolve) => {
-      end = resolve;
-    });
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     const running: Running = { ended, counted: undefined };
     this.#running.set(key, running);
     const release = () => {

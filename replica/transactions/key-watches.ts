@@ -25,8 +25,8 @@ export class KeyWatches implements ShownKeys, StateWatcher {
   }
 
   watch(client: string, listener: KeyListener): Disposable {
-    const listeners = this.#byClient.get(client) ?? new Set();
-    this.#byClient.set(client, listeners.add(listener));
+    const listeners = this.#byClient.getOrInsertComputed(client, () => new Set());
+    listeners.add(listener);
     return {
       [Symbol.dispose]: () => {
         if (listeners.delete(listener) && listeners.size === 0) this.#byClient.delete(client);

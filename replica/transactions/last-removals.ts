@@ -61,8 +61,9 @@ export class LastRemovals {
   }
 
   #inRecentHistory({ collection, id }: DocumentName): LastRemoval | undefined {
-    const formers = this.#formersByCollection.get(collection) ?? this.#prefix.recent.known(collection);
-    this.#formersByCollection.set(collection, formers);
+    const formers = this.#formersByCollection.getOrInsertComputed(collection, () =>
+      this.#prefix.recent.known(collection),
+    );
     const former = formers.get(id)?.findLast(({ state }) => documentExists(state));
     return former && { state: former.state, isOwn: ({ client }) => client === former.client };
   }

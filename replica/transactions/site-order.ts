@@ -75,10 +75,7 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
     const { state, link } = this.#options;
     if (state.undecided.isEmpty || link.kind !== 'attached') return undefined;
     if (this.#held) return this.#held.released;
-    let release = () => {};
-    const released = new Promise<void>((resolve) => {
-      release = resolve;
-    });
+    const { promise: released, resolve: release } = Promise.withResolvers<void>();
     this.#held = { released, release };
     return released;
   }

@@ -29,11 +29,8 @@ export type Constrain = (requests: Requests, device?: NumberingDevice) => Reques
 export function constraining(definitions: Definitions, site: OwnSite): Constrain {
   if (!haveUniqueKeys(definitions.collections)) return (requests) => requests;
   const made = new WeakMap<Requests, Requests>();
-  return (requests, device) => {
-    const constrained = made.get(requests) ?? constrainedRequests(requests, definitions, site, device);
-    made.set(requests, constrained);
-    return constrained;
-  };
+  return (requests, device) =>
+    made.getOrInsertComputed(requests, () => constrainedRequests(requests, definitions, site, device));
 }
 
 function constrainedRequests(

@@ -61,9 +61,7 @@ export class Reservations {
     if (perFields.length > 0) return undefined;
     const number = this.#assignment.numberFor(sequenceName(key.collection, path), id);
     if (number === undefined) return undefined;
-    const uses = this.#uses.get(key) ?? [];
-    uses.push([number, id]);
-    this.#uses.set(key, uses);
+    this.#uses.getOrInsert(key, []).push([number, id]);
     return number;
   }
 

@@ -75,8 +75,7 @@ export class EachWindows implements Lender, Disposable {
     const { edits, touched, borrowed } = this.#backlog;
     addEdit(edits, edit);
     for (const window of this.#set.windowsOf(edit)) {
-      const ids = touched.get(window) ?? new Set();
-      touched.set(window, ids.add(edit.id));
+      touched.getOrInsertComputed(window, () => new Set()).add(edit.id);
       borrowed?.delete(window);
     }
   }

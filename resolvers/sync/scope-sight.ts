@@ -45,9 +45,7 @@ export class Sights {
   }
 
   #ofDocuments(collection: string): readonly unknown[] {
-    const sight = this.#byCollection.get(collection) ?? documentSight(this.#viewer, collection);
-    this.#byCollection.set(collection, sight);
-    return sight;
+    return this.#byCollection.getOrInsertComputed(collection, () => documentSight(this.#viewer, collection));
   }
 }
 

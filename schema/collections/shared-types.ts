@@ -177,9 +177,7 @@ export class SharedTypes {
 
   /** The input type of a name, which the first call adds. */
   once(name: string, description: string, fields: (t: InputFields) => InputFieldMap): FilterRef {
-    const known = this.#inputs.get(name) ?? this.#builder.inputType(name, { description, fields });
-    this.#inputs.set(name, known);
-    return known;
+    return this.#inputs.getOrInsertComputed(name, () => this.#builder.inputType(name, { description, fields }));
   }
 
   #filtersOf(field: FieldDefinition): Filters | undefined {

@@ -158,10 +158,9 @@ async function unfinishedRunsIn(place: Place) {
   const runs = new Map<string, { readonly paths: string[]; writtenAt: number }>();
   for await (const { path, writtenAt } of place.list(unfinishedFolder)) {
     const [, name = ''] = path.split('/');
-    const run = runs.get(name) ?? { paths: [], writtenAt };
+    const run = runs.getOrInsertComputed(name, () => ({ paths: [], writtenAt }));
     run.paths.push(path);
     run.writtenAt = Math.max(run.writtenAt, writtenAt);
-    runs.set(name, run);
   }
   return runs;
 }

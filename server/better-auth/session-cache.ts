@@ -55,8 +55,7 @@ export class SessionCache {
       // The change may be a sign-out, which could not end the connection that waits for these claims.
       if (changed.has(claims.sub) || changed.has(everybody)) return await this.#lookUp(cookie);
       this.#claimsByCookie.set(cookie, claims);
-      const cookies = this.#cookiesBySubject.get(claims.sub) ?? new Set<string>();
-      this.#cookiesBySubject.set(claims.sub, cookies.add(cookie));
+      this.#cookiesBySubject.getOrInsertComputed(claims.sub, () => new Set()).add(cookie);
       return claims;
     } finally {
       this.#changesOfLookUps.delete(changed);

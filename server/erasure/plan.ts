@@ -145,9 +145,12 @@ export function perform(writer: DocumentWriter, site: Site, erasure: Erasure, su
 export function countsOf(tasks: readonly Task[], former: readonly ErasureCount[] = []): readonly ErasureCount[] {
   const counts = new Map(former.map((count) => [count.collection, { ...count }]));
   for (const task of tasks) {
-    const count = counts.get(task.collection) ?? { collection: task.collection, erased: 0, cleared: 0 };
+    const count = counts.getOrInsertComputed(task.collection, () => ({
+      collection: task.collection,
+      erased: 0,
+      cleared: 0,
+    }));
     count[isClearing(task) ? 'cleared' : 'erased'] += 1;
-    counts.set(task.collection, count);
   }
   return [...counts.values()];
 }

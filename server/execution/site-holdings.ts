@@ -106,8 +106,7 @@ class SpokeHoldings implements Holdings {
   #partOf(collection: string): HeldPart {
     const { replica, rights, local } = this.#options;
     if (isSystemCollection(collection)) return 'all';
-    const part = this.#parts.get(collection) ?? heldPartOf(replica, rights, collection);
-    this.#parts.set(collection, part);
+    const part = this.#parts.getOrInsertComputed(collection, () => heldPartOf(replica, rights, collection));
     return part === 'none' && local.includes(collection) ? 'local' : part;
   }
 

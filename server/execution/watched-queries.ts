@@ -39,8 +39,10 @@ export class WatchedQueries {
   /** @param key of the topic @returns only the result if the query cannot be executed, as with wrong variables */
   async open(prepared: Prepared, key: string): Promise<Events | Result> {
     const { request } = prepared;
-    const query = this.#byKey.get(key) ?? new WatchedQuery(this.#services, prepared, () => this.#byKey.delete(key));
-    this.#byKey.set(key, query);
+    const query = this.#byKey.getOrInsertComputed(
+      key,
+      () => new WatchedQuery(this.#services, prepared, () => this.#byKey.delete(key)),
+    );
     using _ = query.hold();
     await query.refresh(request);
     if (query.error) throw query.error;

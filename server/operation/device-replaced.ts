@@ -29,11 +29,5 @@ export function replacedValuesIn({
       'extensions.device.replaced',
       `must be a list of objects, each with a row, a path and digests, with at most ${syncLimits.replacedDigests} digests in all`,
     );
-  const byRow = new Map<string, ReplacedValue[]>();
-  for (const value of list) {
-    const values = byRow.get(value.row) ?? [];
-    values.push(value);
-    byRow.set(value.row, values);
-  }
-  return byRow;
+  return Map.groupBy(list, ({ row }) => row);
 }

@@ -131,10 +131,9 @@ function largestGroup(entries: Iterable<Entry>, groupOf: (failure: FailedRequest
   const groups = new Map<unknown, { readonly entries: Entry[]; bytes: number }>();
   for (const entry of entries) {
     const name = groupOf(entry.failure);
-    const group = groups.get(name) ?? { entries: [], bytes: 0 };
+    const group = groups.getOrInsertComputed(name, () => ({ entries: [], bytes: 0 }));
     group.entries.push(entry);
     group.bytes += Math.max(entry.bytes, usualBytes);
-    groups.set(name, group);
   }
   return [...groups.values()].reduce((largest, group) => (group.bytes > largest.bytes ? group : largest)).entries;
 }

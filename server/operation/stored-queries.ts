@@ -31,8 +31,7 @@ export class StoredQueries {
 
   /** @param hash of the query; it is not stored yet @param query not empty */
   store(hash: string, query: string, client: string): void {
-    const share = this.#sharesByClient.get(client) ?? { characters: 0, hashes: new Set() };
-    this.#sharesByClient.set(client, share);
+    const share = this.#sharesByClient.getOrInsertComputed(client, () => ({ characters: 0, hashes: new Set() }));
     share.hashes.add(hash);
     share.characters += query.length;
     // Its own first, so that a client at its share displaces nobody else's.

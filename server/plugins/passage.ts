@@ -54,8 +54,9 @@ export class Passage {
   isReported = false;
   /** True once the plugins are asked whether to execute. */
   isValid = false;
+  readonly #deadline = Promise.withResolvers<never>();
   /** Rejects once the plugins have taken too long. The time of the execution does not count. */
-  readonly late: Promise<never>;
+  readonly late = this.#deadline.promise;
   readonly marks: ResultMarks;
   readonly #services: PassageServices;
   readonly #execute: (prepared: Prepared) => Promise<Outcome>;
@@ -64,7 +65,6 @@ export class Passage {
   /** The document of the request's text. */
   #document: DocumentNode | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #expire: (error: Error) => void = () => undefined;
   #isOver = false;
 
   constructor(
@@ -78,9 +78,6 @@ export class Passage {
     this.#request = request;
     this.#sent = request.variables ?? undefined;
     this.#execute = execute;
-    this.late = new Promise((_, reject) => {
-      this.#expire = reject;
-    });
     this.#awaitPlugins();
   }
 
@@ -155,7 +152,7 @@ export class Passage {
 
   #awaitPlugins(): void {
     const milliseconds = operationLimits.customResolverMilliseconds;
-    const expire = () => this.#expire(new Error(`the plugins have no result after ${milliseconds} ms`));
+    const expire = () => this.#deadline.reject(new Error(`the plugins have no result after ${milliseconds} ms`));
     clearTimeout(this.#timer);
     if (!this.#isOver) this.#timer = setTimeout(expire, milliseconds).unref();
   }

@@ -111,11 +111,12 @@ export class Plugins {
   }
 }
 
-/** In production, graphql-js takes the types of another copy for no types at all, so a rule may let everything pass. */
+/** graphql-js takes the types of another copy for no types at all, so a rule may let everything pass. */
 function warnOfCopies(logger: Logger): void {
-  const copies = Object.keys(createRequire(import.meta.url).cache).filter((path) =>
-    /node_modules.graphql.index\.js$/.test(path),
-  );
+  const require = createRequire(import.meta.url);
+  // Version 17 is an ES module, which the cache lists only once it is required.
+  require('graphql');
+  const copies = Object.keys(require.cache).filter((path) => /node_modules.graphql.index\.m?js$/.test(path));
   if (copies.length > 1)
     logger.warn({ copies }, 'several copies of graphql are loaded, so plugins may misread the schema: run npm dedupe');
 }

@@ -16,10 +16,9 @@ export function* refusedInOrder(reader: DocumentReader, filter: Filter): Steps<r
   for (const documents of matching(reader, refusedCollection, filter)) {
     for (const document of documents) {
       const { log, position } = document.state.lastStamp;
-      const ofLog = logs.get(log) ?? { since: Number.POSITIVE_INFINITY, records: [] };
+      const ofLog = logs.getOrInsertComputed(log, () => ({ since: Number.POSITIVE_INFINITY, records: [] }));
       ofLog.since = Math.min(ofLog.since, time(document, 'refusedAt'));
       ofLog.records.push({ id: document.id, position });
-      logs.set(log, ofLog);
     }
     yield;
   }

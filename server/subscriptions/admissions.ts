@@ -80,7 +80,7 @@ export class Admissions {
 
   #line(queue: Queue, group: string): void {
     this.#byClient.set(queue.client, queue);
-    this.#byGroup.set(group, (this.#byGroup.get(group) ?? new Set<Queue>()).add(queue));
+    this.#byGroup.getOrInsertComputed(group, () => new Set()).add(queue);
   }
 
   #leave(queue: Queue): void {

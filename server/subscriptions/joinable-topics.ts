@@ -19,8 +19,7 @@ export class JoinableTopics<Topic> {
 
   /** @param signatureIn returns the signature of the reader. It is not called for the first topic of its name */
   add(name: string, topic: Topic, signatureIn: (topic: Topic) => string): void {
-    const group: Group<Topic> = this.#groups.get(name) ?? { topics: new Map(), bySignature: new Map() };
-    this.#groups.set(name, group);
+    const group = this.#groups.getOrInsertComputed(name, () => ({ topics: new Map(), bySignature: new Map() }));
     group.topics.set(topic, group.topics.size === 0 ? undefined : signatureIn(topic));
     this.prefer(name, topic);
   }

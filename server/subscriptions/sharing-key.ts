@@ -56,9 +56,7 @@ const queryHashes = new WeakMap<Operation, string>();
 
 /** @param query the text of the operation */
 function queryHashOf(operation: Operation, query: string): string {
-  const hash = queryHashes.get(operation) ?? shortHash(query);
-  queryHashes.set(operation, hash);
-  return hash;
+  return queryHashes.getOrInsertComputed(operation, () => shortHash(query));
 }
 
 /** What tells readers with equal rights apart; undefined if nothing does. */

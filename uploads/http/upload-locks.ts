@@ -34,9 +34,6 @@ export class UploadLocks implements Locker {
 }
 
 function heldBy(stop: RequestRelease): HeldLock {
-  let end: () => void = () => {};
-  const ended = new Promise<void>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   return { stop, ended, end };
 }

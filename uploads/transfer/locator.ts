@@ -59,10 +59,7 @@ export class Locator {
   }
 
   #question(sha256: Sha256, peers: readonly string[]): Question {
-    let resolve: (isThere: boolean) => void = () => {};
-    const answer = new Promise<boolean>((resolvePromise) => {
-      resolve = resolvePromise;
-    });
+    const { promise: answer, resolve } = Promise.withResolvers<boolean>();
     const { timers } = this.#options;
     let settled = false;
     const forget = () => void this.#questionsByContent.delete(sha256);

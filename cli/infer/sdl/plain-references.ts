@@ -63,14 +63,7 @@ export function linksOf(context: Context): ReadonlyMap<SchemaField, Link> {
 
 /** Groups the ends by the names of their owner and their target. */
 function byTypes(ends: readonly End[]): ReadonlyMap<string, readonly End[]> {
-  const between = new Map<string, End[]>();
-  for (const end of ends) {
-    const key = `${end.owner.name} ${end.to.name}`;
-    const group = between.get(key) ?? [];
-    group.push(end);
-    between.set(key, group);
-  }
-  return between;
+  return Map.groupBy(ends, ({ owner, to }) => `${owner.name} ${to.name}`);
 }
 
 const storing = ({ isList, name, to }: End) => ({ kind: isList ? 'many' : 'one', name, to }) as const;

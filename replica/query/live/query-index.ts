@@ -27,9 +27,7 @@ export class QueryIndex<Query extends NonNullable<unknown>> {
   }
 
   add(query: Query, collection: string, filter: Filter | undefined): void {
-    const queries = this.#collections.get(collection) ?? new CollectionQueries();
-    this.#collections.set(collection, queries);
-    queries.add(query, filter);
+    this.#collections.getOrInsertComputed(collection, () => new CollectionQueries()).add(query, filter);
   }
 
   delete(query: Query, collection: string): void {
@@ -127,9 +125,7 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
 
   #queriesAt(where: Path | Combination): PathQueries<Query> {
     const text = JSON.stringify(where);
-    const queries = this.#byPath.get(text) ?? new PathQueries(keysReader(where), text);
-    this.#byPath.set(text, queries);
-    return queries;
+    return this.#byPath.getOrInsertComputed(text, () => new PathQueries(keysReader(where), text));
   }
 
   /**
@@ -205,9 +201,7 @@ class PathQueries<Query extends NonNullable<unknown>> {
       this.#byInterval.add(at.interval, query);
       return;
     }
-    const queries = this.#bySoleKey.get(at.identity) ?? new SmallSet();
-    this.#bySoleKey.set(at.identity, queries);
-    queries.add(query);
+    this.#bySoleKey.getOrInsertComputed(at.identity, () => new SmallSet()).add(query);
   }
 
   delete(at: Spot, query: Query): void {

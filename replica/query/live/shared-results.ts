@@ -108,8 +108,10 @@ export class SharedResults<Definition extends Watched, Result, Change> {
       yield* this.#kind.read(definition, again(view));
     }
     while (!this.#sharedByKey.has(key)) {
-      const reading = this.#readings.get(key) ?? new SharedSteps(this.#readView(key, definition, openView));
-      this.#readings.set(key, reading);
+      const reading = this.#readings.getOrInsertComputed(
+        key,
+        () => new SharedSteps(this.#readView(key, definition, openView)),
+      );
       yield* reading.all();
     }
     const reader = this.open(definition, () => {});

@@ -41,9 +41,7 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
   add(definition: Definition, open: OpenQuery<Result, Change>): void {
     if (!dependsOnOthers(definition)) return;
     const outline = this.#outlineOf(definition);
-    const similar = this.#byOutline.get(outline) ?? { all: new Set(), preferred: undefined };
-    similar.all.add(open);
-    this.#byOutline.set(outline, similar);
+    this.#byOutline.getOrInsertComputed(outline, () => ({ all: new Set(), preferred: undefined })).all.add(open);
   }
 
   /** Makes a query that was added the one with which the next similar query begins. */

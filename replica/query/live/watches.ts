@@ -46,7 +46,7 @@ export class Watches {
   }
 
   add(watch: Watch): void {
-    this.#byWatcher.set(watch.watcher, (this.#byWatcher.get(watch.watcher) ?? new Set<Watch>()).add(watch));
+    this.#byWatcher.getOrInsertComputed(watch.watcher, () => new Set()).add(watch);
     this.#index.add(watch, watch.collection, watch.filter);
   }
 
@@ -62,7 +62,7 @@ export class Watches {
     if (this.#byWatcher.size === 0) return () => {};
     const byWatcher = new Map<Watcher, Map<Watch, readonly DocumentChange[]>>();
     for (const [watch, concerning] of this.#index.concerned(changes))
-      byWatcher.set(watch.watcher, (byWatcher.get(watch.watcher) ?? new Map()).set(watch, concerning));
+      byWatcher.getOrInsertComputed(watch.watcher, () => new Map()).set(watch, concerning);
     const before = readerBefore(changes, this.reader);
     for (const [watcher, ofWatcher] of byWatcher) watcher.judge({ changes: ofWatcher, before, after: this.reader });
     return notifying(byWatcher.keys());

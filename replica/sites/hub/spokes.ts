@@ -72,8 +72,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
         this.#index.add(one, session.scope.sourceOf(collection), shadows?.filter ?? filter);
       }
     };
-    const pace = this.#paces.get(name) ?? new Pace(this.#site.timers);
-    this.#paces.set(name, pace);
+    const pace = this.#paces.getOrInsertComputed(name, () => new Pace(this.#site.timers));
     const session: Session = new Session({ site: this.#site, spoke, socket, pace, watch });
     const sessions = [...(this.#byName.get(name) ?? []), session];
     this.#byName.set(name, sessions);

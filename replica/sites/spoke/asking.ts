@@ -26,8 +26,7 @@ export class Asking {
 
   /** Asks again and again, as no bridge may be there to hear it. */
   ask(token: string): Disposable {
-    const question = this.#open.get(token) ?? { askers: 0, askedAt: 0 };
-    this.#open.set(token, question);
+    const question = this.#open.getOrInsertComputed(token, () => ({ askers: 0, askedAt: 0 }));
     question.askers += 1;
     if (!this.#isRunning) void this.#run();
     return { [Symbol.dispose]: () => --question.askers === 0 && this.#open.delete(token) };

@@ -33,8 +33,9 @@ export class Comparison {
     const all = new Map<string, Map<string, string>>();
     for (let page = 0, pages = this.#prefix.hub.settings.stored; page < pages; page += 1)
       for (const { collection, id, listed } of storedPage(this.#prefix, page).documents) {
-        const digests = all.get(collection) ?? new Map<string, string>();
-        all.set(collection, digests.set(id, typeof listed === 'string' ? absent : digestOf(listed)));
+        all
+          .getOrInsertComputed(collection, () => new Map())
+          .set(id, typeof listed === 'string' ? absent : digestOf(listed));
         yield;
       }
     for (const [collection, digests] of all) {

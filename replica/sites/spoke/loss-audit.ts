@@ -103,8 +103,7 @@ export class LossAudit {
 
   readonly #isKnown = ({ origin, number }: DotName): boolean => {
     const { hub } = this.#prefix;
-    const told = this.#told.get(origin) ?? storedNumbersOf(this.#prefix, origin);
-    this.#told.set(origin, told);
+    const told = this.#told.getOrInsertComputed(origin, () => storedNumbersOf(this.#prefix, origin));
     const atCursor = Math.max(hub.number('seen', origin), hub.number('confirmed', origin), told.atCursor);
     return number <= atCursor ? this.#lacksCursor : number <= told.beforeLoss;
   };

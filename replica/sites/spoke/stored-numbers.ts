@@ -73,7 +73,7 @@ export function* changedShards(
   for (const [alias, number] of numbers) {
     if (!isWhole && (number <= (covered.get(alias) ?? 0) || number <= storedUnder(states, alias))) continue;
     const id = shardOf(alias);
-    shards.set(id, (shards.get(id) ?? new Map<string, number>()).set(alias, number));
+    shards.getOrInsertComputed(id, () => new Map()).set(alias, number);
   }
   const changed: ListedDocument[] = [];
   for (const [id, fields] of shards) {

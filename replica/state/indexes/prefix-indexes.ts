@@ -337,8 +337,7 @@ export class PrefixIndexes {
 
   /** Begins the indexes that a collection lacks. @param progress undefined: the collection is empty */
   #begin(collection: string, progress: IndexProgress | undefined): OfCollection {
-    const indexes: OfCollection = this.#byCollection.get(collection) ?? new Map();
-    this.#byCollection.set(collection, indexes);
+    const indexes = this.#byCollection.getOrInsertComputed(collection, () => new Map());
     for (const shape of this.shapesOf(collection)) {
       if (indexes.has(shape.text)) continue;
       const path = storedName(shape, this.#implied.fieldsOf(collection));

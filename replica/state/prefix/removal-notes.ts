@@ -274,8 +274,7 @@ export class RemovalNotes {
 
   #remember(recordId: string, note: Note): void {
     const key = documentKeyOf(note);
-    const notes = this.#notesByDocument.get(key) ?? new Set<Note>();
-    this.#notesByDocument.set(key, notes.add(note));
+    this.#notesByDocument.getOrInsertComputed(key, () => new Set()).add(note);
     this.#notesById.set(recordId, note);
     if (note.arrivals) this.#arrivalNotes.add(note);
     else if (!note.replacements && !note.removal?.isUndone) this.#due.add(note);

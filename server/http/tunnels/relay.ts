@@ -24,10 +24,7 @@ export class Relay {
 
   /** @param answer never rejects */
   constructor(name: string, openChannel: OpenPresenceChannel, answer: (call: Call) => Promise<Reply>) {
-    let connected = () => {};
-    const connection = new Promise<void>((resolve) => {
-      connected = resolve;
-    });
+    const { promise: connection, resolve: connected } = Promise.withResolvers<void>();
     this.ready = withinTime(connection, tunnelLimits.relayMilliseconds);
     this.#name = name;
     this.#answer = answer;

@@ -1,7 +1,8 @@
 /** What hooks may do, and that nothing of it reaches another caller. */
+import { createRequire, Module } from 'node:module';
 import { execute, GraphQLError, GraphQLSchema, isObjectType, parse, type ValidationContext } from 'graphql';
 import { isAsyncIterable } from 'graphql-yoga';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { operationLimits } from '../../../common/limits/operations.ts';
 import { socketLimits } from '../../../common/limits/sockets.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -309,8 +310,8 @@ describe('A plugin', () => {
     const note = (fields: object, message: string) => void lines.push([message, fields]);
     const logging: SitePlugin = {
       onYogaInit: ({ yoga }) => yoga.log.info('start'),
-      onRequest: ({ serverContext }) => Object(serverContext).log.info('request'),
-      onParams: ({ context }) => context.log.child({ by: 'me' }).warn({ step: 2 }, 'params'),
+      onRequest: ({ serverContext }) => serverContext.log.info('request'),
+      onParams: ({ context }) => Object(context).log.child({ by: 'me' }).warn({ step: 2 }, 'params'),
       onExecute: ({ args }) => args.contextValue.log.warn('execute'),
     };
     await using own = await openSite([logging], { logger: { info: note, warn: note, error: note } });
@@ -329,6 +330,18 @@ describe('A plugin', () => {
     await user.ask({ query, variables: 1 });
 
     expect(lines).toEqual([...ofOperation, ...ofOperation, ['request', {}]]);
+  });
+
+  it('that brings another copy of graphql gets a warning', async () => {
+    const { cache } = createRequire(import.meta.url);
+    const copy = '/app/node_modules/plugin/node_modules/graphql/index.js';
+    cache[copy] = new Module(copy);
+    onTestFinished(() => void delete cache[copy]);
+    const warn = vi.fn();
+
+    await using _ = await openSite([{}], { logger: { info() {}, warn, error() {} } });
+
+    expect(warn).toHaveBeenCalledWith({ copies: expect.arrayContaining([copy]) }, expect.any(String));
   });
 
   it('adds plugins, measures each step, and is disposed of', async () => {
