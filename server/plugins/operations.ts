@@ -96,9 +96,10 @@ export class PluggedOperation {
     const passage = new Passage(this.#services, this.#request, execute, this.#marks);
     const context = Object.defineProperties(
       { ...this.#context },
-      // Plugins cannot change who the caller is. Every root resolver reads `turns`.
+      // Plugins cannot change who the caller is. Every root resolver reads `memory` or `turns`.
       {
         principal: { value: this.#request.principal, enumerable: true, writable: false },
+        memory: { get: refuseExecutor },
         turns: { get: refuseExecutor },
       },
     );

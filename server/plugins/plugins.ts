@@ -114,9 +114,11 @@ export class Plugins {
 /** graphql-js takes the types of another copy for no types at all, so a rule may let everything pass. */
 function warnOfCopies(logger: Logger): void {
   const require = createRequire(import.meta.url);
-  // Version 17 is an ES module, which the cache lists only once it is required.
-  require('graphql');
-  const copies = Object.keys(require.cache).filter((path) => /node_modules.graphql.index\.m?js$/.test(path));
+  // The cache lacks what is loaded as an ES module, such as our own version 17.
+  const folders = [require.resolve('graphql'), ...Object.keys(require.cache)].flatMap(
+    (path) => /^.*node_modules[\\/]graphql(?=[\\/])/.exec(path) ?? [],
+  );
+  const copies = [...new Set(folders)];
   if (copies.length > 1)
     logger.warn({ copies }, 'several copies of graphql are loaded, so plugins may misread the schema: run npm dedupe');
 }

@@ -1,5 +1,6 @@
 /** What hooks may do, and that nothing of it reaches another caller. */
 import { createRequire, Module } from 'node:module';
+import { dirname } from 'node:path';
 import { execute, GraphQLError, GraphQLSchema, isObjectType, parse, type ValidationContext } from 'graphql';
 import { isAsyncIterable } from 'graphql-yoga';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -341,7 +342,7 @@ describe('A plugin', () => {
 
     await using _ = await openSite([{}], { logger: { info() {}, warn, error() {} } });
 
-    expect(warn).toHaveBeenCalledWith({ copies: expect.arrayContaining([copy]) }, expect.any(String));
+    expect(warn).toHaveBeenCalledWith({ copies: [expect.any(String), dirname(copy)] }, expect.any(String));
   });
 
   it('adds plugins, measures each step, and is disposed of', async () => {
