@@ -45,7 +45,7 @@ describe('the schema', () => {
   });
 
   it('is the whole one if no collection is defined, unless api.generic is false', () => {
-    const rootFields = (options?: t.SiteOptions) =>
+    const rootFields = (options?: Pick<t.SiteOptions, 'api'>) =>
       fieldsOf(appSchema(schemaOf(t.defineCollections({}, options))).getQueryType());
 
     expect(rootFields()).toContain('documents');
@@ -53,7 +53,8 @@ describe('the schema', () => {
   });
 
   it('has non-null required fields, unless api.nonNull is false', () => {
-    const printed = (options?: t.SiteOptions) => printSchema(appSchema(schemaOf(t.defineCollections(blog, options))));
+    const printed = (options?: Pick<t.SiteOptions, 'api'>) =>
+      printSchema(appSchema(schemaOf(t.defineCollections(blog, options))));
     const titleIn = (sdl: string) => /^type Post .*?^ {2}title: (\S+)/ms.exec(sdl)?.[1];
 
     expect(titleIn(printed())).toBe('String!');
