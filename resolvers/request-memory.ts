@@ -27,6 +27,9 @@ const shared = {
   writtenBytes: 0,
 };
 
+/** The executions that were refused for the sake of others, and run again one after the other. */
+const repeated: { ended: Promise<unknown>; running?: RequestMemory | undefined } = { ended: Promise.resolve() };
+
 export class RequestMemory {
   #bytes = 0;
   #behindSets = 0;
@@ -70,11 +73,25 @@ export class RequestMemory {
     if (this.#isInTheWay) this.#refuse(new ServerBusyError());
   }
 
-  /** The oldest operation goes on, so that large ones cannot all refuse each other. */
+  /** One operation always goes on, so that large ones cannot all refuse each other. */
   get #isInTheWay(): boolean {
     if (shared.resultBytes <= mostSharedResultBytes || this.#bytes <= operationLimits.smallResultBytes) return false;
     const [oldest] = shared.results;
-    return this.#waiting > 0 && oldest !== this;
+    return this.#waiting > 0 && (repeated.running ?? oldest) !== this;
+  }
+
+  /** Runs a refused and released execution again, with the right of way. */
+  again<Result>(execute: () => Result | Promise<Result>): Promise<Result> {
+    const executed = repeated.ended.then(() => {
+      [this.#bytes, this.#behindSets, this.#stop] = [0, 0, undefined];
+      repeated.running = this;
+      return execute();
+    });
+    const giveWay = () => {
+      repeated.running = undefined;
+    };
+    repeated.ended = executed.then(giveWay, giveWay);
+    return executed;
   }
 
   /** Counts work that waits for a later turn. Meanwhile the result counts together with those of other operations. */
@@ -94,7 +111,7 @@ export class RequestMemory {
     ended.then(release, release);
   }
 
-  /** Resolves once nothing waits; undefined if that is so now. Fields may go on after an error has ended the execution. */
+  /** Resolves once nothing waits; undefined if that is so now. Fields may outlast a failed execution. */
   released(): Promise<void> | undefined {
     if (this.#waiting === 0) return undefined;
     this.#released = Promise.withResolvers();

@@ -40,7 +40,7 @@ export function boundResults(schema: GraphQLSchema): void {
     }
 }
 
-/** Undefined for a plain generated scalar: no request makes it fail, it copies nothing, and its object has counted it. */
+/** Undefined for a plain generated scalar: no request makes it fail, and its object has counted it. */
 function takeOf(field: GraphQLField<unknown, unknown>): Take | undefined {
   if (isListType(getNullableType(field.type))) return isLeafType(getNamedType(field.type)) ? takeScalars : takeObjects;
   if (!isLeafType(getNullableType(field.type))) return takeObject;

@@ -221,7 +221,7 @@ export class EventExecutor implements TopicExecutor {
         const extended = shows(token, result, warnings);
         return profile ? explainer.shown(extended, profile, true) : extended;
       };
-      const run = (within: Context, root: unknown) => runner.execute(operation, request, within, root);
+      const run = (within: Context, root: unknown) => runner.executeEvent(operation, request, within, root);
       const shown = isWatched(event)
         ? event.selection.execute(event, { view, context, rightsOf, run, use }, recorded)
         : run(use?.of(context) ?? context, event);

@@ -62,7 +62,7 @@ export class PresenceOperations {
       const payloads = this.#payloadsOf(event);
       const known = payloads.get(selection);
       if (known !== undefined) return known;
-      const result = this.#runner.execute(operation, request, this.#runner.schemaContextOf(request), event);
+      const result = this.#runner.executeEvent(operation, request, this.#runner.schemaContextOf(request), event);
       const payload = result instanceof Promise ? result.then((come) => new Payload(come)) : new Payload(result);
       payloads.set(selection, payload);
       return payload;

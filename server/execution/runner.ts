@@ -1,10 +1,12 @@
 /** What queries, mutations and the events of subscriptions share: the context of their resolvers, and its execution. */
+
 import { type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
 import { GuardedReader, TransactionReader } from '../../access/guarded-reader.ts';
 import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
+import { ServerBusyError } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { chained, type MaybePromise, mapped, type Turns } from '../../replica/environment/turns.ts';
@@ -169,6 +171,18 @@ export class Runner {
     if (!(planned instanceof Promise)) return orWithoutPlan(planned);
     context.memory.retainUntil(planned);
     return planned.then(orWithoutPlan);
+  }
+
+  /** Like `execute`, but waits for room in memory: a subscriber cannot ask for an event again. */
+  executeEvent(
+    operation: Operation,
+    request: RunRequest,
+    context: SchemaContext,
+    event: unknown,
+  ): MaybePromise<Result> {
+    const { memory } = context;
+    const execute = () => this.execute(operation, request, context, event);
+    return chained(execute(), (result) => (memory.refusal instanceof ServerBusyError ? memory.again(execute) : result));
   }
 
   /** Executes an operation by graphql-js, which calls no resolver twice. */

@@ -83,6 +83,17 @@ describe('a server with a heap of 256 MB', { timeout: 120_000 }, () => {
     expect(large).toHaveProperty('box.rows.nodes.59.box.rows.nodes.length', 3_000);
   });
 
+  it('sends the events of subscriptions that fit into memory only one after the other', async () => {
+    const client = createClient({ url: server.socketUrl, webSocketImpl: WebSocket });
+    const queryOf = (at: number) =>
+      `subscription { rows(where: { _id: { in: ["1", "2", "3", "4", "5", "6", "7", "8"] } }) { nodes { n${at}: _id ${rowsOfBox(2)} } } }`;
+
+    const events = await Promise.all(many(8, (at) => client.iterate({ query: queryOf(at) }).next()));
+
+    await client.dispose();
+    expect(events.map(({ value }) => value.errors)).toEqual(many(8, () => undefined));
+  });
+
   it('refuses fragments that stand for millions of fields', async () => {
     const fragments = many(22, (at) => `fragment F${at} on Row { ${aliases(2, `next { ...F${at + 1} }`)} }`);
     const { errors } = await server.ask(
