@@ -1,8 +1,8 @@
 /**
  * Chooses the cell into which an origin counts an amount. A cell's totals are floats that only grow, so after enough
- * large amounts they cannot hold a small one. The origin then begins another cell. Each further cell admits only amounts
- * a tenth as large as the one before, and so takes ten times as many requests to fill. Thus an origin has few cells, and
- * there is always room for a small amount.
+ * large amounts they cannot hold a small one. The origin then begins another cell. Each further cell admits only
+ * amounts a tenth as large as the one before, and so takes ten times as many requests to fill. Thus an origin has few
+ * cells, and there is always room for a small amount.
  */
 import { plus, unitsOf } from '../../common/amounts.ts';
 import { counterLimits } from '../../common/limits/counters.ts';

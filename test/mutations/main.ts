@@ -32,7 +32,7 @@ interface Suite {
   stages(file: string, rule: string): readonly (readonly string[])[];
 }
 
-const mergeTests = ['document', 'writes', 'version', 'clock', 'tree', 'rules', 'voided'];
+const mergeTests = ['document', 'writes', 'version', 'clock', 'tree', 'rules', 'voided', 'counting'];
 const syncTests = ['test/replica/sync', 'test/replica/readers/feed.test.ts', 'test/replica/transactions'];
 /** They need Redis. */
 const bucketTests = 'test/replica/bucket-snapshots.test.ts';

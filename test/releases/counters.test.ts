@@ -13,7 +13,7 @@ const definitionsIn = ({ collection, counter, defineCollections }: typeof presen
   defineCollections({ items: collection('Item', { left: counter({ min: 0, index: true }) }) });
 
 it('replicas of both releases come to the same rulings on a minimum, and an upgrade builds the index again', async () => {
-  await using release = await loadRelease('c20064ec');
+  await using release = await loadRelease();
   await using world = await World.open();
   const former = { collections: definitionsIn(release.language), program: release.program };
   const present = { collections: definitionsIn(presentLanguage), program: presentProgram };

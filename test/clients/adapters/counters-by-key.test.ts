@@ -100,3 +100,7 @@ it('RxDB keeps the amounts of unsent increments when a newer state arrives first
 
   expect(merged(local, known, newest, isCounter)).toEqual({ stock: { tea: 14, jam: 4 }, bins: { top: { items: 1 } } });
 });
+
+it('RxDB shows an unsent increment over a newer count as a decimal sum', () => {
+  expect(merged({ visits: 0.1 + 0.2 }, { visits: 0.1 }, { visits: 0.4 }, () => true)).toEqual({ visits: 0.6 });
+});

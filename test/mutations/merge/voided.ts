@@ -27,6 +27,12 @@ export const ofVoided: readonly Mutation[] = [
       find: '? voidUpTo(here, before)',
       replacement: '? here',
     },
+    {
+      rule: 'M26',
+      what: 'a void decrement counts',
+      find: ', amountIn(voided.down));',
+      replacement: ');',
+    },
   ]),
   ...inFile('replica/crdt/apply.ts', [
     {
@@ -39,7 +45,7 @@ export const ofVoided: readonly Mutation[] = [
   ...inFile('replica/crdt/voided.ts', [
     {
       rule: 'M26',
-      what: 'a void decrement counts',
+      what: 'a void decrement counts for a minimum',
       find: 'sumOf(up) - sumOf(down)',
       replacement: 'sumOf(up)',
     },

@@ -1,7 +1,9 @@
 /** What counters make of decimal, noisy and large amounts. */
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
+import { emptyCounter, floatValue } from '../../../replica/crdt/counter.ts';
 import type { Totals } from '../../../replica/crdt/totals.ts';
 import { nothing, Sight } from './people.ts';
 
@@ -96,5 +98,7 @@ it('takes an upsert that has the value with its former noise', () => {
 
 it('leaves out exactly the amounts of void increments', () => {
   const sight = counted(empty, 1000.1, 0.2, -0.7, 0.3, -0.1, -1000);
-  expect(sight.voiding('Ann', 2).voiding('Ann', 5).json).toEqual({ n: -0.3 });
+  const { json, state } = sight.voiding('Ann', 2).voiding('Ann', 5);
+  expect(json).toEqual({ n: -0.3 });
+  expect(floatValue(state?.root.map?.get('n')?.counter ?? emptyCounter)).toBeCloseTo(-0.3, 10);
 });

@@ -44,6 +44,26 @@ it('two offline tills show their sales at once, and the second to return lists t
   expect(World.present.errors).toEqual([]);
 });
 
+it('an offline till adds decimal amounts as the server does, and refuses one that is too large at once', async () => {
+  const hub = await openChain();
+  await write(hub, create('tea', 'left: 0.3'));
+  const { device, client } = await openTill('ann', hub);
+  device.goOffline();
+  const shown = [];
+  for (const amount of [-0.1, -1e-17, -0.1, 0.1 + 0.2, -0.4]) {
+    await send(client, add('tea', amount));
+    shown.push(await shownBy(client));
+  }
+  const { errors } = await send(client, add('tea', 1e17));
+
+  device.goOnline();
+  await settled();
+
+  expect(shown).toEqual([0.2, 0.2, 0.1, 0.4, 0].map((left) => ({ item: { left } })));
+  expect(errors).toMatchObject([{ extensions: { code: 'BAD_USER_INPUT' } }]);
+  expect([refusalsOn(client), await shownBy(client), await leftOf(hub, 'tea')]).toEqual([[], { item: { left: 0 } }, 0]);
+});
+
 it('an offline till may sell a delivery that it has not heard of', async () => {
   const hub = await openChain();
   await write(hub, create('tea', 'left: 0'));
