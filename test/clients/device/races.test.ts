@@ -51,7 +51,8 @@ describe('a device', () => {
       client.execute('mutation ($card: ID!) { removeCard(id: $card) { ids } }', { card }),
     ]);
 
-    expect(results.map(({ errors }) => errors)).toEqual([undefined, undefined]);
+    // The removal comes second, so it meets a vote that had not shown when its user made it.
+    expect(results.map(({ errors }) => errors?.[0]?.extensions?.code)).toEqual([undefined, 'PRECONDITION_FAILED']);
   });
 
   it('keeps the rows of an added scope if one read of its scopes fails', async () => {

@@ -140,7 +140,7 @@ it.for(['the same name', 'another name'])(
     expect(await votesOn(watching)).toHaveProperty(later.card);
     const counts = countsShownBy(watching);
 
-    await voting.execute(vote, { card });
+    await voting.execute(vote, { card }, { waitFor: 'device' });
     await world.settled();
     expect(counts).toContain(1);
     await watching.synced();
@@ -158,7 +158,7 @@ it('V4: shows no operation twice while two processes write at once', async () =>
   const weights = [1, 4, 16, 64, 256, 1024, 4096, 16_384];
 
   for (const [at, weight] of weights.entries()) {
-    await clients[at % 2]?.execute(vote, { card, weight });
+    await clients[at % 2]?.execute(vote, { card, weight }, { waitFor: 'device' });
     if (at % 4 > 1) await clients[at % 2]?.synced();
   }
   for (const client of [...clients, ...clients]) await client.synced();

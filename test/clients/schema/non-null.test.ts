@@ -36,8 +36,8 @@ it('D12: a list has exactly the documents whose required fields would show a val
     text: t.string(),
   };
   const things = t.collection('Thing', fields, { search: ['text'] });
-  await using plain = await openSite(checkDefinitions({ things }));
-  await using strict = await openSite(checkDefinitions(t.defineCollections({ things }, { api: { nonNull: true } })));
+  await using plain = await openSite(checkDefinitions(t.defineCollections({ things }, { api: { nonNull: false } })));
+  await using strict = await openSite(checkDefinitions({ things }));
   const mostly = (fitting: unknown) =>
     fc.oneof(
       { weight: 4, arbitrary: fc.constant(fitting) },

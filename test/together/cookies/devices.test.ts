@@ -73,7 +73,7 @@ describe.each([
     device.line[fault]();
 
     const { client, shown } = openTab();
-    await world.within(3_500, client.execute(addNote, { text: 'offline' }));
+    await world.within(3_500, client.execute(addNote, { text: 'offline' }, { waitFor: 'device' }));
     await world.pass(100);
     expect(shown.at(-1)).toEqual(['of bob', 'offline by bob']);
     device.goOnline();

@@ -35,7 +35,8 @@ export async function openApp(world: World, noteCount = 0) {
   const backup = await site.backup();
   const proxy = world.openProxy(site.replicas);
   const device = await world.openDevice({ name: 'ann', server: proxy, token: await tokenOf({ sub: 'ann' }) });
-  const tab = device.openTab({ sync });
+  // The tests hold back a mutation's answer or its rows, and go on meanwhile.
+  const tab = device.openTab({ sync, waitFor: 'device' });
   const { client } = tab;
   await client.synced();
   const restore = async () => {

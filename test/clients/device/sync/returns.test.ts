@@ -124,7 +124,7 @@ it('V36: gets a large difference through a slow line with cuts and reloads, and 
 
   const cost = await costOf(async () => {
     const first = open();
-    await first.client.execute(vote, { id: idOf(1_500) });
+    await first.client.execute(vote, { id: idOf(1_500) }, { waitFor: 'device' });
     await world.pass(35_000);
     first.kill();
     await expectInSync(open().client, rows);

@@ -39,7 +39,7 @@ it('V37: shows edits, confirms writes and loads a small scope while a large scop
   await loaded(client, 300);
 
   client.sync(workspaces);
-  await client.execute(vote, { id: idOf(1) });
+  await client.execute(vote, { id: idOf(1) }, { waitFor: 'device' });
   await upsert('issues', [{ _id: idOf(2), votes: 7 }]);
   await edit(ranks(100, 300));
   await remove(400);
