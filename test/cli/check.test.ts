@@ -34,9 +34,11 @@ afterEach(() => vi.unstubAllEnvs());
 
 async function definitions(name: string, collections: string): Promise<string> {
   const path = join(folder, `${name}.ts`);
+  // test/schema/app/check.test.ts has the reports about non-null fields.
+  const options = '{ api: { generic: true, nonNull: false } }';
   await writeFile(
     path,
-    `import * as t from 'tideline'; export default t.defineCollections({ ${collections} }, { api: { generic: true } });`,
+    `import * as t from 'tideline'; export default t.defineCollections({ ${collections} }, ${options});`,
   );
   return path;
 }

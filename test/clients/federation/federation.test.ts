@@ -35,7 +35,7 @@ const compose = (sdls: Readonly<Record<string, string>>, urls: Readonly<Record<s
 
 const errorsOf = (sdls: Readonly<Record<string, string>>) => compose(sdls).errors?.map(({ message }) => message) ?? [];
 
-describe.each([{}, { generic: false, nonNull: true }])('with api: %o, the subgraph', (api) => {
+describe.each([{}, { generic: true, nonNull: false }])('with api: %o, the subgraph', (api) => {
   const site = sdlOf(t.defineCollections(blog, { federation: true, api }));
   const products = { products: t.collection('Product', { photo: t.attachment(), madeOn: t.date() }) };
 
