@@ -12,12 +12,12 @@ const block = (page: string, tag: string) => blockOf(`docs/guide/${page}`, 'ngin
 export const forServer = (url: string): string => withAddress(block('proxies.md', 'proxy'), url);
 
 /** @param ports of the replicas, which take the places of the guide's three @param down the port of one to leave out */
-export function forReplicas(ports: readonly number[], down?: number): string {
+export function forReplicas(ports: readonly number[]): string {
   const left = [...ports];
-  const upstream = block('scaling.md', 'replicas').replaceAll(/(?<=server )[\d.:]+/g, () => {
-    const port = left.shift();
-    return `127.0.0.1:${port}${port === down ? ' down' : ''}`;
-  });
+  const upstream = block('scaling.md', 'replicas').replaceAll(
+    /(?<=server )[\d.:]+/g,
+    () => `127.0.0.1:${left.shift()}`,
+  );
   return `${upstream}\n${forServer('http://tideline')}`;
 }
 
@@ -25,7 +25,6 @@ export interface Nginx extends AsyncDisposable {
   readonly port: number;
   /** The end of its error log. */
   errors(): string;
-  reload(blocks: string): void;
 }
 
 /** @param blocks what stands inside `http { … }` */
@@ -37,21 +36,14 @@ export async function startNginx(folder: string, blocks: string): Promise<Nginx>
   );
   // Started by root, conda-forge's build looks for a group `nobody`, which Debian lacks.
   const user = process.getuid?.() === 0 ? 'user root;' : '';
-  const configure = (text: string) => {
-    const main = `${user} daemon off; pid ${folder}/nginx.pid; worker_processes 2; worker_rlimit_nofile 16384;`;
-    const http = ['access_log off;', ...temporary, text.replace('server {', `server { listen 127.0.0.1:${port};`)];
-    writeFileSync(file, `${main}\nevents { worker_connections 8192; }\nhttp {\n${http.join('\n')}\n}\n`);
-  };
-  configure(blocks);
+  const main = `${user} daemon off; pid ${folder}/nginx.pid; worker_processes 2; worker_rlimit_nofile 16384;`;
+  const http = ['access_log off;', ...temporary, blocks.replace('server {', `server { listen 127.0.0.1:${port};`)];
+  writeFileSync(file, `${main}\nevents { worker_connections 8192; }\nhttp {\n${http.join('\n')}\n}\n`);
   const child = startChild(program('nginx'), ['-e', 'stderr', '-c', file]);
   const serves = () => fetch(`http://127.0.0.1:${port}/health/live`).then(Boolean, () => false);
   const nginx: Nginx = {
     port,
     errors: () => child.lastWords,
-    reload(text) {
-      configure(text);
-      child.process.kill('SIGHUP');
-    },
     // SIGKILL would leave the workers behind.
     [Symbol.asyncDispose]: () => child.end('SIGTERM'),
   };

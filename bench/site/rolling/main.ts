@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- site --part rolling` restarts three replicas behind nginx, and counts what their clients notice.
  * Options: `--subscribers N`, `--rate R` (writes per second), `--only restart|upgrade` (prints, and leaves results.md
- * alone). The upgrade needs nginx 1.27.4 or later on PATH.
+ * alone).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ const { values: options } = parseArgs({
   },
 });
 const load = { subscribers: Number(options.subscribers), rate: Number(options.rate) };
-const release = 'preview-2';
+const release = '0.4.0';
 const counted = (count: number) => count.toLocaleString('en-US');
 
 /** @param times in milliseconds, rising */
@@ -80,7 +80,5 @@ publish('Rolling restarts', [
   markdownTable(rows),
   '',
   'Each subscriber builds its result from events alone. A task that it lacks at the end or got twice counts as a lost event,',
-  `and so does an answered write that is not stored. \`${release}\` has no delay, so it is`,
-  '[taken out of nginx](../../docs/guide/older-releases.md#upgrade-behind-nginx) before its SIGTERM, with `keepalive_min_timeout`. Under a rule,',
-  'no later version continues its tokens, so each of its subscribers gets the whole result once.',
+  'and so does an answered write that is not stored.',
 ]);

@@ -77,7 +77,7 @@ class Many<One extends AsyncDisposable> extends Array<One> implements AsyncDispo
   }
 }
 
-/** @param from the checkout that the replicas run at first. Any but this one has no delay, and is taken out of nginx */
+/** @param from the checkout that the replicas run at first */
 export async function restartAll(parent: string, from: string, { subscribers, rate }: Load): Promise<Outcome> {
   const folder = mkdtempSync(join(parent, 'site-'));
   await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
@@ -88,8 +88,7 @@ export async function restartAll(parent: string, from: string, { subscribers, ra
     await replica.start(from);
   }
   const ports = Array.from(replicas, ({ port }) => port);
-  const reloadable = (down?: number) => `keepalive_min_timeout ${pauseSeconds}s;\n${forReplicas(ports, down)}`;
-  await using nginx = await startNginx(folder, from === root ? forReplicas(ports) : reloadable());
+  await using nginx = await startNginx(folder, forReplicas(ports));
   const tally = new Tally();
   await using members = new Many<Member>();
   while (members.length < subscribers) members.push(...(await openProject(nginx.port, members.length, tally)));
@@ -103,13 +102,8 @@ export async function restartAll(parent: string, from: string, { subscribers, ra
   try {
     for (const replica of replicas) {
       await sleep(pauseSeconds * 1_000);
-      if (from !== root) {
-        nginx.reload(reloadable(replica.port));
-        await sleep(pauseSeconds * 1_000);
-      }
       await replica.stop();
       await replica.start(root);
-      if (from !== root) nginx.reload(reloadable());
       if (tally.failures.length > 0)
         console.error(
           nginx
