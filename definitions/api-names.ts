@@ -1,5 +1,5 @@
 /**
- * Who gets a name that several want. docs/guide/older-releases.md, "Names". Names of the definitions and of custom
+ * Who gets a name that several want. docs/guide/names.md. Names of the definitions and of custom
  * resolvers come first. Derived names and then built-in ones rank last, because a release adds to them.
  */
 import { invariant } from '../common/invariant.ts';

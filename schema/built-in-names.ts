@@ -1,6 +1,6 @@
 /**
  * Lets clients of the generic API work with any definitions: they cannot know that a definition took the name of a
- * built-in type or root field. docs/guide/older-releases.md, "Names".
+ * built-in type or root field. docs/guide/names.md.
  */
 import { type DocumentNode, type GraphQLSchema, type NameNode, TypeInfo, visit, visitWithTypeInfo } from 'graphql';
 import { ApiNames } from '../definitions/api-names.ts';
