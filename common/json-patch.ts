@@ -3,6 +3,7 @@
  * The items of lists are told apart by their `id`, or that of their `node`, or else by their content.
  * Source: Myers, An O(ND) Difference Algorithm and Its Variations (Algorithmica, 1986).
  */
+import { isRecord } from './is-record.ts';
 
 export type PatchStep =
   | Readonly<{ op: 'add' | 'replace'; path: string; value: unknown }>
@@ -17,7 +18,6 @@ type Members = Record<string, unknown>;
 const mostShifts = 1_000;
 
 const isContainer = (value: unknown): value is Members => typeof value === 'object' && value !== null;
-const isObject = (value: unknown): value is Members => isContainer(value) && !Array.isArray(value);
 const own = (members: Members, key: string): unknown => (Object.hasOwn(members, key) ? members[key] : undefined);
 
 /** Empty if the values are equal. As in JSON, an undefined member is absent. */
@@ -30,7 +30,7 @@ export function patchBetween(before: unknown, after: unknown): Patch {
 function compare(before: unknown, after: unknown, path: string, steps: PatchStep[]): void {
   if (before === after) return;
   if (Array.isArray(before) && Array.isArray(after)) compareLists(before, after, path, steps);
-  else if (isObject(before) && isObject(after)) compareObjects(before, after, path, steps);
+  else if (isRecord(before) && isRecord(after)) compareObjects(before, after, path, steps);
   else steps.push({ op: 'replace', path, value: after });
 }
 
@@ -47,7 +47,7 @@ function compareObjects(before: Members, after: Members, path: string, steps: Pa
 }
 
 function idOf(item: unknown): string | undefined {
-  if (!isObject(item)) return undefined;
+  if (!isRecord(item)) return undefined;
   const id = item.id ?? item._id;
   return typeof id === 'string' || typeof id === 'number' ? `#${id}` : idOf(item.node);
 }

@@ -2,6 +2,7 @@
 
 import { closest, distance } from 'fastest-levenshtein';
 import { BadUserInputError, DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { queryLimits } from '../common/limits/queries.ts';
 import { membersPath, withoutMembers } from '../replica/query/members.ts';
 import { valueFromJson } from '../replica/values/json.ts';
@@ -21,9 +22,6 @@ const testsOfPaths: readonly Test[] = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'in
 const idField: FieldDefinition = { kind: 'id' };
 
 export type Members = Readonly<Record<string, unknown>>;
-
-export const isRecord = (value: unknown): value is Members =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const isClaim = (value: unknown): value is { readonly $claim: unknown } => isRecord(value) && '$claim' in value;
 

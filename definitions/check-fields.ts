@@ -1,10 +1,11 @@
 /** Checks the fields of a collection definition. */
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import { isCollation } from '../replica/values/collators.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
-import { asDefinition, isRecord, type Members, suggestion } from './check-conditions.ts';
+import { asDefinition, type Members, suggestion } from './check-conditions.ts';
 import { serverValueOf } from './check-server-values.ts';
 import type {
   FieldDefinition,

@@ -1,5 +1,6 @@
 /** Checks the options `typeDefs`, `resolvers` and `serverResolvers`. */
-import { isRecord } from './check-conditions.ts';
+
+import { isRecord } from '../common/is-record.ts';
 import type { OwnSchema, ResolverMap, TypeDocument } from './own-schema.ts';
 
 const mapNames = ['resolvers', 'serverResolvers'] as const;
@@ -27,17 +28,15 @@ function isSdl(value: unknown): value is string | TypeDocument {
   return isRecord(value) && value.kind === 'Document' && Array.isArray(value.definitions);
 }
 
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-
 function checkMap(name: string, given: unknown, faults: string[]): ResolverMap {
   if (given === undefined) return {};
-  if (!isObject(given) || Array.isArray(given)) {
+  if (!isRecord(given)) {
     faults.push(`${name} must be one object, such as { Query: { me: … } }: merge a list of maps first`);
     return {};
   }
   const entries: [string, unknown][] = Object.entries(given);
   for (const [type, members] of entries)
-    if (members !== undefined && !isObject(members))
+    if (members !== undefined && !isRecord(members))
       faults.push(`${name}.${type} must be an object with a resolver for each field`);
-  return Object.fromEntries(entries.flatMap(([type, members]) => (isObject(members) ? [[type, members]] : [])));
+  return Object.fromEntries(entries.flatMap(([type, members]) => (isRecord(members) ? [[type, members]] : [])));
 }

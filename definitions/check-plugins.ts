@@ -1,5 +1,7 @@
 /** Checks the site options `plugins` and `pothos`. A hook that nothing calls would silently do nothing. */
-import { isRecord, suggestion } from './check-conditions.ts';
+
+import { isRecord } from '../common/is-record.ts';
+import { suggestion } from './check-conditions.ts';
 import type { PothosOptions } from './definitions.ts';
 
 /** The hooks of Envelop and Yoga, by what they concern. */

@@ -1,12 +1,12 @@
 /** Checks the rules of a collection, and those of a field. */
 
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { type Path, parseKeypath } from '../replica/values/keypath.ts';
 import {
   asDefinition,
   checkCondition,
   checkRulePath,
-  isRecord,
   type Members,
   nameOf,
   type Scope,

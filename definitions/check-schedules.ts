@@ -2,8 +2,9 @@
 
 import { Cron } from 'croner';
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { scheduleLimits } from '../common/limits/jobs.ts';
-import { isRecord, suggestion } from './check-conditions.ts';
+import { suggestion } from './check-conditions.ts';
 import { checkRunsAt } from './runs-at.ts';
 import type { ScheduleDefinition } from './schedules.ts';
 import type { Callback } from './sinks.ts';

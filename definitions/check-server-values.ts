@@ -1,7 +1,8 @@
 /** Checks the options by which the server sets a field: `onCreate`, `onWrite`, and those of `sequence()`. */
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { reserveLimits } from '../common/limits/unique-values.ts';
-import { asDefinition, claimOf, isClaim, isRecord, type Members } from './check-conditions.ts';
+import { asDefinition, claimOf, isClaim, type Members } from './check-conditions.ts';
 import type { ServerValue, ValueSource } from './definitions.ts';
 import { isNames } from './indexes.ts';
 

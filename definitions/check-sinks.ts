@@ -1,8 +1,9 @@
 /** Checks the option `sinks`. */
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { eventLimits, sinkLimits } from '../common/limits/sinks.ts';
 import { isSecretCollection } from '../replica/values/collections.ts';
-import { isRecord, type Members, suggestion } from './check-conditions.ts';
+import { type Members, suggestion } from './check-conditions.ts';
 import { checkGrantee } from './check-rules.ts';
 import type { Grantee } from './rules.ts';
 import { checkRunsAt } from './runs-at.ts';

@@ -1,8 +1,9 @@
 /** S1. Checks the option `spokes`. */
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { isSpokeName, spokeNameInWords } from '../replica/names/spoke-names.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
-import { checkCondition, isRecord, nameOf, reported, type Scope, suggestion } from './check-conditions.ts';
+import { checkCondition, nameOf, reported, type Scope, suggestion } from './check-conditions.ts';
 import type { Condition } from './rules.ts';
 import type { SharedDefinition, SpokeDefinitions } from './spokes.ts';
 

@@ -1,9 +1,10 @@
 /** Checks the keys of a collection: its unique fields and combinations, and the fields that choose a sequence. */
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { indexLimits } from '../common/limits/indexes.ts';
 import { pathAs, withoutForm } from '../replica/query/filters/fields.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { isRecord, reported } from './check-conditions.ts';
+import { reported } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions, Sequence } from './definitions.ts';
 import { fieldNamed, isNames, spelled } from './indexes.ts';
 import { definedFields, kindName } from './values.ts';

@@ -1,10 +1,11 @@
 /** Checks the export of a definitions file. It is user code, so it may export anything. */
 
 import { DefinitionError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import { historyLimits } from '../common/limits/history.ts';
 import { isSecretCollection, secretPrefix } from '../replica/values/collections.ts';
-import { isRecord, type Scope, suggestion } from './check-conditions.ts';
+import { type Scope, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkOwnSchema } from './check-own-schema.ts';

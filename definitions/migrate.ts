@@ -1,11 +1,11 @@
 /** Calls the `migrate` of a collection, and checks what it returns. docs/internals/migrations.md */
 import { asError } from '../common/as-error.ts';
+import { isRecord } from '../common/is-record.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { jsonFromValue, valueFromJson } from '../replica/values/json.ts';
 import { AttachmentToken, attachmentsIn, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
-import { isRecord } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 import { readStored, takesDigitsIn } from './kinds.ts';
 import { storedKey } from './names.ts';

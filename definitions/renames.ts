@@ -1,10 +1,11 @@
 /** A renamed field has several names, and one key in documents. What clients give under any name goes to that key. */
 
 import { BadUserInputError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { memoized } from '../common/memoized.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { LongNumber } from '../replica/values/long-number.ts';
-import { isRecord, type Members } from './check-conditions.ts';
+import type { Members } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { laterNames, storedKey } from './names.ts';
 import { definedFields, fieldAt, fieldBelow } from './values.ts';

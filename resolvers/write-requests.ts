@@ -2,7 +2,7 @@
 
 import { givenFields } from '../access/server-values.ts';
 import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
-import { isRecord } from '../definitions/check-conditions.ts';
+import { isRecord } from '../common/is-record.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, namedPath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';

@@ -4,8 +4,8 @@
  */
 
 import { BadUserInputError } from '../common/errors.ts';
+import { isRecord } from '../common/is-record.ts';
 import { documentLimits } from '../common/limits/documents.ts';
-import { isRecord } from '../definitions/check-conditions.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { type LimitedField, limitedFields } from '../definitions/index-entries.ts';
 import { storedKeypath } from '../definitions/renames.ts';

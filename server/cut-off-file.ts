@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { renameWithRetries } from '../common/files/rename.ts';
-import { isRecord } from '../definitions/check-conditions.ts';
+import { isRecord } from '../common/is-record.ts';
 
 /** The milliseconds that a server has been without each source of writes. */
 export interface CutOffCounts {

@@ -1,7 +1,8 @@
 /** A43. Asks a server what it shows to whom. */
 import * as z from 'zod';
 import type { Exposure } from '../../access/exposure.ts';
-import { isRecord, RefusedError, type Server, UnusableServerError } from '../client/server.ts';
+import { isRecord } from '../../common/is-record.ts';
+import { RefusedError, type Server, UnusableServerError } from '../client/server.ts';
 
 const answerType = z.object({
   replica: z.object({ accessRules: z.object({ exposure: z.custom<Exposure>(isRecord) }) }),

@@ -1,9 +1,10 @@
 /** Adds what the options of definitions change to what their schemas show. */
 import * as z from 'zod';
+import { isRecord } from '../../common/is-record.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { shownDefinition } from '../../definitions/shown.ts';
 import type { ShownDefinition, ShownFields } from '../../definitions/shown-types.ts';
-import { isRecord, RefusedError, type Server } from '../client/server.ts';
+import { RefusedError, type Server } from '../client/server.ts';
 import { defaultChanges } from './default-changes.ts';
 import { becomesDemanded, type Change } from './definition-changes.ts';
 import { isMigrated } from './migrated-changes.ts';

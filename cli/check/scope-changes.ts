@@ -1,7 +1,8 @@
 /** S54. Tells what a change of the scopes does to running spokes, and to the writes that wait there. */
 import { type DescribedShare, describedScopes } from '../../access/described-scopes.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { isRecord, messageOf, RefusedError, type Server, UnusableServerError } from '../client/server.ts';
+import { messageOf, RefusedError, type Server, UnusableServerError } from '../client/server.ts';
 import type { Change } from './definition-changes.ts';
 
 const query = '{ replica { hub { name } sharedCollections { kind collection mayWrite conditions claims } } }';

@@ -1,9 +1,9 @@
 /** The options and helpers shared by the command-line clients. */
 import { InvalidArgumentError, Option } from 'commander';
+import { isRecord } from '../../common/is-record.ts';
 import { onEndingSignal } from '../../server/process/signals.ts';
 import { parseForRequest } from './exact-json.ts';
 import type { Document } from './reading.ts';
-import { isRecord } from './server.ts';
 
 export const interruptedExitCode = 130;
 

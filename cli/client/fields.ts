@@ -1,8 +1,8 @@
 /** The fields of a collection, as a running server tells them. */
 
+import { isRecord } from '../../common/is-record.ts';
 import { storedKey as keyAmong } from '../../definitions/names.ts';
 import { distinct, isMember, memberOfKey } from '../../replica/values/sets.ts';
-import { isRecord } from './server.ts';
 
 export interface Field {
   /** A newer server may know more kinds than this command. */

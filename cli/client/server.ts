@@ -1,4 +1,6 @@
 /** A client for a running server's GraphQL API: one request at a time, retried while the server is away. */
+
+import { isRecord } from '../../common/is-record.ts';
 import { commandLimits } from '../../common/limits/commands.ts';
 import { printable } from '../../common/printable.ts';
 
@@ -187,10 +189,6 @@ function pause(milliseconds: number, stopped: AbortSignal | undefined): Promise<
     const timer = setTimeout(end, milliseconds);
     stopped?.addEventListener('abort', end);
   });
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export const notUnderstood = (): Error =>

@@ -1,10 +1,11 @@
 /** Finds misspelt keypaths before a command writes: a negated comparison of one holds for every document. */
+
+import { isRecord } from '../../common/is-record.ts';
 import { idField, laterNames } from '../../definitions/names.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { definitionOf } from './definition.ts';
 import { type Field, memberOf, storedKey } from './fields.ts';
 import { shown } from './notation.ts';
-import { isRecord } from './server.ts';
 import { countMatches, type ManyWrites } from './write-many.ts';
 
 /**

@@ -1,6 +1,8 @@
 /** Updates or removes all matches of a filter on a running server. Each batch is one transaction, safe to resend. */
+
+import { isRecord } from '../../common/is-record.ts';
 import type { Document } from './reading.ts';
-import { isRecord, notUnderstood, pageOf, type Server } from './server.ts';
+import { notUnderstood, pageOf, type Server } from './server.ts';
 
 export interface ManyWrites {
   readonly server: Server;

@@ -5,6 +5,7 @@
 
 import { Command } from 'commander';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
+import { isRecord } from '../../common/is-record.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
@@ -20,7 +21,7 @@ import { deployedScopeChanges } from '../check/scope-changes.ts';
 import { startQuestion } from '../check/start-question.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
-import { isRecord, Server, UnusableServerError } from '../client/server.ts';
+import { Server, UnusableServerError } from '../client/server.ts';
 import { countMatches } from '../client/write-many.ts';
 import { serverDefinitions } from '../site/settings.ts';
 

@@ -2,6 +2,7 @@
 import { styleText } from 'node:util';
 import { Command } from 'commander';
 import { DefinitionError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
@@ -11,7 +12,7 @@ import { diagnose, judgeReplica } from '../../server/inspection/diagnosis.ts';
 import { advice, counted, fault } from '../../server/inspection/findings.ts';
 import { loadApp } from '../../server/process/app.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
-import { isRecord, messageOf, Server } from '../client/server.ts';
+import { messageOf, Server } from '../client/server.ts';
 
 const signs = {
   good: styleText('green', '✓'),

@@ -1,12 +1,13 @@
 /** `tideline refused`: docs/guide/watching-links.md, section "Refused writes". */
 import { Command } from 'commander';
+import { isRecord } from '../../common/is-record.ts';
 import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import { printable } from '../../common/printable.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import { counted } from '../../server/inspection/findings.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
 import { printTable } from '../client/print-table.ts';
-import { isRecord, notUnderstood, pageOf, Server } from '../client/server.ts';
+import { notUnderstood, pageOf, Server } from '../client/server.ts';
 
 export const command = new Command('refused')
   .description(

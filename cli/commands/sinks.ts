@@ -1,11 +1,12 @@
 /** `tideline sinks`: shows and steers the sinks of a running site. docs/guide/after-the-commit.md */
 
 import { Command, InvalidArgumentError } from 'commander';
+import { isRecord } from '../../common/is-record.ts';
 import { printable } from '../../common/printable.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
 import { printTable } from '../client/print-table.ts';
-import { firstRefusal, isRecord, notUnderstood, Server } from '../client/server.ts';
+import { firstRefusal, notUnderstood, Server } from '../client/server.ts';
 
 type Members = Record<string, unknown>;
 

@@ -1,11 +1,11 @@
 /** Writes documents as CSV that an import reads back unchanged, and in which a spreadsheet finds no formula. */
 import { stringify } from 'csv-stringify/sync';
+import { isRecord } from '../../common/is-record.ts';
 import { commandLimits } from '../../common/limits/commands.ts';
 import { isDecimal } from '../../replica/values/decimal.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { digitsOf, stringifyExactly } from '../client/exact-json.ts';
 import { type Field, idDefinition, memberOf } from '../client/fields.ts';
-import { isRecord } from '../client/server.ts';
 import { isAscii } from '../formats/bytes.ts';
 import { cellOfText, isFormula, isTotal, nullCell } from '../formats/csv/csv-cells.ts';
 import { headingOf, jsonEnding } from '../formats/csv/csv-header.ts';

@@ -1,10 +1,11 @@
 /** Exports a collection of a running server as NDJSON, page by page. */
 
+import { isRecord } from '../../common/is-record.ts';
 import { commandLimits } from '../../common/limits/commands.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { stringifyExactly } from '../client/exact-json.ts';
 import { type Field, hasSets, withSetsAsLists } from '../client/fields.ts';
-import { isRecord, notUnderstood, pageOf, type Server } from '../client/server.ts';
+import { notUnderstood, pageOf, type Server } from '../client/server.ts';
 
 export interface Exported {
   readonly documents: number;

@@ -1,8 +1,9 @@
 /** Takes out of a DynamoDB item what Amplify has added for its own use. */
+
+import { isRecord } from '../../common/is-record.ts';
 import { memberOf } from '../client/fields.ts';
 import { quoted, shown } from '../client/notation.ts';
 import type { Document, Reading } from '../client/reading.ts';
-import { isRecord } from '../client/server.ts';
 
 const ofDataStore = ['_version', '_lastChangedAt', '_deleted', '_ttl'];
 

@@ -3,13 +3,14 @@
  * numbers keep their digits.
  * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/S3DataExport.Output.html
  */
+
+import { isRecord } from '../../common/is-record.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { decimalFrom } from '../../replica/values/decimal.ts';
 import { isLostInDouble, JsonProblem } from '../client/exact-json.ts';
 import { type Field, keyOrReference, memberOf, storedKey } from '../client/fields.ts';
 import { shown } from '../client/notation.ts';
 import type { Reading } from '../client/reading.ts';
-import { isRecord } from '../client/server.ts';
 import { withoutAmplifyMarks } from './amplify-items.ts';
 
 const firstAttribute = /^\{\s*"Items?"\s*:\s*(?:\[\s*)?\{\s*"[^"]+"\s*:\s*\{\s*"(?:[SNB]S?|[ML]|BOOL|NULL)"\s*:/;

@@ -1,8 +1,9 @@
 /** Canonical and relaxed Extended JSON: https://www.mongodb.com/docs/manual/reference/mongodb-extended-json/ */
+
+import { isRecord } from '../../common/is-record.ts';
 import { instantFrom } from '../../replica/values/times.ts';
 import { isJsonNumber, JsonProblem } from '../client/exact-json.ts';
 import { shown } from '../client/notation.ts';
-import { isRecord } from '../client/server.ts';
 
 /**
  * What an object stands for whose only key is `type`. No document has such an object, so none is misread.

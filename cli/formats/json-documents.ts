@@ -1,11 +1,12 @@
 /** Reads the documents of JSON text: one per line, one after another, or in a list. Keeps one of them in memory. */
+
+import { isRecord } from '../../common/is-record.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { JsonProblem } from '../client/exact-json.ts';
 import { type Field, memberOf, storedKey } from '../client/fields.ts';
 import { quoted } from '../client/notation.ts';
 import type { Document, Item, Reading } from '../client/reading.ts';
-import { isRecord } from '../client/server.ts';
 import { plainJsonOfItem } from './dynamodb.ts';
 import { ListSplitter } from './json-list.ts';
 import { type Piece, SequenceSplitter } from './json-sequence.ts';

@@ -1,9 +1,10 @@
 /** Reads JSON of a file as the fields of a definition want it. */
+
+import { isRecord } from '../../common/is-record.ts';
 import { decimalFrom } from '../../replica/values/decimal.ts';
 import { isJsonNumber, JsonProblem, numberOf, parseMarked } from '../client/exact-json.ts';
 import { type Field, keyOrReference, memberOf, storedKey } from '../client/fields.ts';
 import { Doubt, type Notation } from '../client/notation.ts';
-import { isRecord } from '../client/server.ts';
 import { fromExtendedJson } from './extended-json.ts';
 import { countedInstant } from './spelled-times.ts';
 import { isNumeric, isText, takesEmptyText, valueOfText } from './spelled-values.ts';

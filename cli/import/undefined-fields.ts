@@ -2,10 +2,11 @@
  * Handles the fields of a file that its collection does not define. No typed query shows such a field, but devices get
  * whole documents. So a column of password hashes would reach every user who may read its rows.
  */
+
+import { isRecord } from '../../common/is-record.ts';
 import { type Field, memberOf } from '../client/fields.ts';
 import { listed, quoted, shown } from '../client/notation.ts';
 import type { Document, DocumentFile, Item, Reading } from '../client/reading.ts';
-import { isRecord } from '../client/server.ts';
 
 type Keys = readonly string[];
 

@@ -2,6 +2,8 @@
  * Looks at all documents of a collection, as they are stored without a definition, and finds the narrowest kinds that
  * read each value back. It keeps no documents: each value only rules kinds out.
  */
+
+import { isRecord } from '../../common/is-record.ts';
 import { inferLimits } from '../../common/limits/commands.ts';
 import { isFieldKey } from '../../definitions/names.ts';
 import { decimalFrom, isDecimal } from '../../replica/values/decimal.ts';
@@ -10,7 +12,6 @@ import { dayFrom, instantFrom } from '../../replica/values/times.ts';
 import { digitsOf, isLostInDouble } from '../client/exact-json.ts';
 import { type Notation, shown } from '../client/notation.ts';
 import type { Document, FileColumn } from '../client/reading.ts';
-import { isRecord } from '../client/server.ts';
 import { CellForms } from './cell-forms.ts';
 import { CountedTimes } from './counted-times.ts';
 import { type IdCandidate, idCandidates } from './id-candidates.ts';

@@ -5,6 +5,7 @@
  * subject has it or claims it, too. Then the state gets a random id. So nobody moves or removes another's cursor.
  */
 import type { Awareness } from 'y-protocols/awareness';
+import { isRecord } from '../../common/is-record.ts';
 import type { Room } from '../presence/room.ts';
 import type { Member } from '../presence/seat.ts';
 
@@ -17,14 +18,11 @@ interface Claim {
 
 type Claimant = Member<Claim>;
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const isClaimant = (member: Member): member is Claimant =>
-  isObject(member.value) &&
+  isRecord(member.value) &&
   Number.isSafeInteger(member.value.clientID) &&
   typeof member.value.clock === 'number' &&
-  isObject(member.value.state);
+  isRecord(member.value.state);
 
 export class SharedAwareness {
   readonly #awareness: Awareness;

@@ -1,5 +1,6 @@
 /** The messages of presence between replicas, as JSON. docs/internals/presence.md, "Messages". */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { presenceLimits } from '../../common/limits/presence.ts';
 import { presenceJson } from './value.ts';
@@ -97,11 +98,8 @@ function check(isValid: boolean, part: string): asserts isValid {
   if (!isValid) throw new MalformedBytesError(`a message of presence has an invalid ${part}`);
 }
 
-const isObject = (json: unknown): json is Readonly<Record<string, unknown>> =>
-  typeof json === 'object' && json !== null;
-
 function membersOf(json: unknown): Readonly<Record<string, unknown>> {
-  check(isObject(json), 'object');
+  check(isRecord(json), 'object');
   return json;
 }
 

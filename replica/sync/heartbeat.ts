@@ -1,5 +1,6 @@
 /** Encodes and decodes heartbeats: JSON, checked on arrival. docs/internals/protocol.md, section "Heartbeats". */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
 import { type FormatRange, firstFormat } from '../log/formats.ts';
@@ -81,7 +82,7 @@ export function decodeHeartbeat(bytes: Uint8Array): Heartbeat {
 function parse(bytes: Uint8Array): Partial<Record<string, unknown>> {
   try {
     const parsed: unknown = JSON.parse(Buffer.from(bytes).toString('utf8'));
-    if (isObject(parsed)) return parsed;
+    if (isRecord(parsed)) return parsed;
   } catch {
     // The error below covers text that does not parse.
   }
@@ -90,7 +91,7 @@ function parse(bytes: Uint8Array): Partial<Record<string, unknown>> {
 
 function headOf(head: unknown): Head | undefined {
   if (head === undefined) return undefined;
-  if (isObject(head)) {
+  if (isRecord(head)) {
     const { log, position, mark } = head;
     if (typeof log === 'string' && isCount(position) && typeof mark === 'string') return { log, position, mark };
   }
@@ -104,9 +105,6 @@ const isRange = (value: unknown): value is FormatRange =>
   Array.isArray(value) && value.length === 2 && value.every(isCount) && Number(value[0]) <= Number(value[1]);
 
 const isRelease = (value: unknown): value is string => typeof value === 'string' && /^[\w.+-]{1,64}$/.test(value);
-
-const isObject = (value: unknown): value is Partial<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null;
 
 const isCount = (value: unknown): value is number =>
   typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;

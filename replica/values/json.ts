@@ -1,5 +1,6 @@
 /** Converts values to JSON and back, in the spelling that the schema documents for its scalar JSON. */
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber } from './long-number.ts';
@@ -85,15 +86,12 @@ function read(json: unknown, place: Place): Value {
     case 'object':
       if (json instanceof LongNumber)
         return read(place.room.takesDigits?.(keysTo(place)) ? json.digits : json.valueOf(), place);
-      if (!isObject(json)) return null;
-      return Array.isArray(json) ? readArray(json, place) : readObject(json, place);
+      if (Array.isArray(json)) return readArray(json, place);
+      return isRecord(json) ? readObject(json, place) : null;
     default:
       throw refuse(place, 'must be a JSON value');
   }
 }
-
-const isObject = (json: unknown): json is Readonly<Record<string, unknown>> =>
-  typeof json === 'object' && json !== null;
 
 function readArray(json: readonly unknown[], place: Place): Value {
   checkLevels(place);

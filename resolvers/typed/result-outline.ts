@@ -1,5 +1,6 @@
 /** V80. The result of a shared mutation as an idempotency key records it: its documents, and JSON for the rest. */
 import { ResultNotKeptError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 
@@ -12,10 +13,9 @@ interface Outline {
 /** No field of GraphQL has this name. It holds the index of a document, or the text of a date. */
 const mark = '$';
 
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-
 function isJson(value: unknown): boolean {
-  if (!isObject(value)) return value == null || ['string', 'boolean'].includes(typeof value) || Number.isFinite(value);
+  if (typeof value !== 'object' || value === null)
+    return value == null || ['string', 'boolean'].includes(typeof value) || Number.isFinite(value);
   return [Object.prototype, Array.prototype, null].includes(Object.getPrototypeOf(value)) && !(mark in value);
 }
 
@@ -40,7 +40,7 @@ export function outlineOf(value: unknown): Outline {
 export function valueFrom(json: string | undefined, documents: readonly ResolverDocument[]): unknown {
   if (json === undefined) throw new ResultNotKeptError();
   return JSON.parse(json, (_, member: unknown) => {
-    if (!isObject(member) || !(mark in member)) return member;
+    if (!isRecord(member) || !(mark in member)) return member;
     const marked = member[mark];
     const value = typeof marked === 'number' ? documents[marked] : new Date(String(marked));
     if (value === undefined) throw new ResultNotKeptError();

@@ -1,7 +1,8 @@
 /** Derives the definitions of collections from Better Auth's options. */
 import type { BetterAuthOptions } from 'better-auth';
 import { DefinitionError } from '../../common/errors.ts';
-import { isRecord, suggestion } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
+import { suggestion } from '../../definitions/check-conditions.ts';
 import type { FieldDefinition, OnRemove } from '../../definitions/definitions.ts';
 import { boolean, dateTime, float, list, reference, string } from '../../definitions/field-language.ts';
 import { type CollectionSource, collection } from '../../definitions/language.ts';

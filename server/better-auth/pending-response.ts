@@ -3,7 +3,7 @@
  * win at the commit. The cookie of a session that was never stored would then replace the rival's in the browser.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { isRecord } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
 
 /** The package `better-auth` exports no way to the running endpoint, but all its copies share this entry. */
 const sharedKey = Symbol.for('better-auth:global');

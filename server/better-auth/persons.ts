@@ -2,7 +2,8 @@
  * Some rows name a user without a foreign key: an invitation has an address, and a verification an id or an address
  * within a text. Such a row gets a hidden reference, so that the user's removal or erasure takes it.
  */
-import { isRecord } from '../../definitions/check-conditions.ts';
+
+import { isRecord } from '../../common/is-record.ts';
 import type { FieldDefinitions } from '../../definitions/definitions.ts';
 import { reference, string } from '../../definitions/field-language.ts';
 import type { writerOf } from '../../resolvers/typed/extension-tools.ts';

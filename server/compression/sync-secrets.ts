@@ -4,6 +4,7 @@
  */
 import { type FieldNode, Kind, type SelectionSetNode, valueFromASTUntyped } from 'graphql';
 import { gap } from '../../common/bulk-format.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { Prepared } from '../operation/request.ts';
 import { isPartGap, type SharedPart } from './part-gaps.ts';
 import { type Guarded, hasCredential, type Secrets } from './secrets.ts';
@@ -16,9 +17,6 @@ export interface SplitResult {
 
 /** Returns the JSON of a value, with gaps. */
 type Write = (value: unknown) => string;
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const fieldsIn = (set: SelectionSetNode | undefined): FieldNode[] =>
   set?.selections.filter((selection) => selection.kind === Kind.FIELD) ?? [];
@@ -53,7 +51,7 @@ export class SyncSecrets {
     this.#isGuardedAsked = secrets.mayBeAskedBy(prepared);
     const fields = fieldsIn(root.selectionSet);
     this.#fieldsByAlias = new Map(fields.map(({ alias, name }) => [(alias ?? name).value, name.value]));
-    for (const { key, collection } of scopes.filter(isObject))
+    for (const { key, collection } of scopes.filter(isRecord))
       this.#guardedByScope.set(key, secrets.guardedIn(collection));
   }
 
@@ -96,7 +94,7 @@ export class SyncSecrets {
   }
 
   #change(change: unknown): string {
-    const scope = isObject(change) ? change.scope : undefined;
+    const scope = isRecord(change) ? change.scope : undefined;
     const guarded = this.#guardedAt(scope);
     return this.#object(change, (value, key) => {
       // A row's digest would confirm a guess of its guarded values.
@@ -122,12 +120,12 @@ export class SyncSecrets {
   }
 
   #step(step: unknown, names: Guarded['names']): string {
-    const isOpen = isObject(step) && ![step.path, step.from].flatMap(keysIn).some((key) => names.has(key));
+    const isOpen = isRecord(step) && ![step.path, step.from].flatMap(keysIn).some((key) => names.has(key));
     return isOpen ? this.#object(step, (value) => this.#without(names, value)) : this.#secret(step);
   }
 
   #conflict(conflict: unknown, names: Guarded['names']): string {
-    const path = isObject(conflict) ? conflict.path : undefined;
+    const path = isRecord(conflict) ? conflict.path : undefined;
     // Other keypaths have escapes, which may hide a name.
     const isOpen = typeof path === 'string' && /^[\w.]+$/.test(path) && !path.split('.').some((key) => names.has(key));
     return isOpen ? this.#without(names, conflict) : this.#secret(conflict);
@@ -153,7 +151,7 @@ export class SyncSecrets {
   }
 
   #object(value: unknown, write: (member: unknown, key: string) => string): string {
-    if (!isObject(value) || Object.keys(value).some(hasCredential)) return this.#secret(value);
+    if (!isRecord(value) || Object.keys(value).some(hasCredential)) return this.#secret(value);
     const members = Object.entries(value).map(([key, member]) => `${JSON.stringify(key)}:${write(member, key)}`);
     return `{${members.join()}}`;
   }

@@ -1,6 +1,6 @@
 /** X51. Tells whether a refused operation has no other work of its user than the upsert of an erased document. */
 import { Kind, valueFromASTUntyped } from 'graphql';
-import { isRecord } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { namedRowsOf } from '../operation/device.ts';
 import type { Operation } from '../operation/operation-cache.ts';

@@ -2,7 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { answerError, answerJson } from '../../common/http/answers.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { isFromOwnMachine, isOfOwnPage } from './proposed-collections.ts';
 import { readJson } from './request-body.ts';
 

@@ -9,6 +9,7 @@ import * as errors from 'jose/errors';
 import { createLocalJWKSet } from 'jose/jwks/local';
 import { jwtVerify } from 'jose/jwt/verify';
 import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
 import { once } from '../../common/once.ts';
@@ -255,10 +256,8 @@ function keySetIn(text: string): JSONWebKeySet {
   throw new Error('it is not a JWKS: an object with a list of `keys`');
 }
 
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-
 const isKeySet = (json: unknown): json is JSONWebKeySet =>
-  isObject(json) && 'keys' in json && Array.isArray(json.keys) && json.keys.every(isObject);
+  isRecord(json) && 'keys' in json && Array.isArray(json.keys) && json.keys.every(isRecord);
 
 /** @throws {Error} it is away, too slow or too large */
 async function download(url: URL): Promise<string> {

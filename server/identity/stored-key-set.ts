@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { renameWithRetries } from '../../common/files/rename.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { Logger } from '../../common/logger.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
 
 export class StoredKeySet {
   readonly #path: string;

@@ -1,7 +1,8 @@
 /** A25. Makes the principal that a token with given claims would have. No key is needed, as no token is made. */
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { BadUserInputError, UnauthenticatedError } from '../../common/errors.ts';
-import { isRecord, suggestion } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
+import { suggestion } from '../../definitions/check-conditions.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import type { IdentitySettings } from './settings.ts';
 import { completedClaims, withSubjectClaim } from './sign-token.ts';

@@ -11,7 +11,7 @@ import {
   visit,
   visitWithTypeInfo,
 } from 'graphql';
-import { isRecord } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { UseKind } from '../../resolvers/inspection.ts';
 import { namesOf } from '../../schema/app-schema.ts';
 import { fragmentsOf } from '../operation/fragments.ts';

@@ -1,8 +1,8 @@
 /** Checks `extensions.device.effects`, which any client may send. */
 import type { FieldEffects, RowEffect, ShownEffects } from '../../access/shown-effects.ts';
 import { BadUserInputError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
 

@@ -1,7 +1,7 @@
 /** C29. Checks `extensions.device.numbers`. Whether the user holds these numbers shows only in the transaction. */
 import { BadUserInputError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { reserveLimits } from '../../common/limits/unique-values.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
 import type { NumberedRow, ReservedNumbers } from '../../resolvers/constraints/reserved-numbers.ts';
 import { greatestNumber } from '../../resolvers/constraints/sequences.ts';
 import { checkHolder } from '../../resolvers/reserve-numbers.ts';

@@ -1,7 +1,7 @@
 /** W96. Checks `extensions.device.replaced`: the digests of the values that a device's mutation replaces. */
 import { BadUserInputError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
 import type { ReplacedValue } from '../../replica/values/value-digests.ts';
 import type { OperationRequest } from './request.ts';
 

@@ -17,11 +17,11 @@ import {
   visitWithTypeInfo,
 } from 'graphql';
 import { BadUserInputError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { httpLimits } from '../../common/limits/http.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { memoized } from '../../common/memoized.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
 import { checkDocumentCount } from '../../replica/transaction.ts';
 import { checkOrderLength } from '../../resolvers/filters.ts';
 import { isCustomField } from '../../schema/extension.ts';

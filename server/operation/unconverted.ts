@@ -21,8 +21,8 @@ import {
   visit,
   visitWithTypeInfo,
 } from 'graphql';
+import { isRecord } from '../../common/is-record.ts';
 import { memoized } from '../../common/memoized.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
 import { unconverted } from '../../resolvers/typed/inputs.ts';
 import { isCustomField } from '../../schema/extension.ts';
 import { inputValue } from '../../schema/graphql-versions.ts';

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import type { GraphQLFormattedError } from 'graphql';
 import { fenceDocument } from '../../common/fence-document.ts';
 import { invariant } from '../../common/invariant.ts';
-import { isRecord } from '../../definitions/check-conditions.ts';
+import { isRecord } from '../../common/is-record.ts';
 import type { Transport } from '../execution/interceptor.ts';
 import {
   finalExtensions,

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { BadUserInputError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { LongNumber } from '../../replica/values/long-number.ts';
@@ -11,9 +12,6 @@ import type { FilterInput } from '../../resolvers/filters.ts';
 
 /** The definitions that the OpenAPI document lists by their names. */
 export const components = z.registry<{ readonly id: string }>();
-
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const json = z.unknown().meta({ description: 'Any JSON value.' });
 const isNumber = (value: unknown): value is number | LongNumber =>
@@ -33,7 +31,7 @@ const ifUnchangedSince = z
 
 const documentSchema = z
   .unknown()
-  .refine(isObject, 'must be a JSON object')
+  .refine(isRecord, 'must be a JSON object')
   .meta({ type: 'object', description: 'A document as JSON, with its `_id`.' })
   .register(components, { id: 'Document' });
 

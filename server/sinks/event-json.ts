@@ -1,5 +1,6 @@
 /** Events as JSON. Integers of 64 bits are strings in it, as in GraphQL: a parser would round them. */
-import { isRecord } from '../../definitions/check-conditions.ts';
+
+import { isRecord } from '../../common/is-record.ts';
 import type { Definitions, FieldDefinition } from '../../definitions/definitions.ts';
 import { inForm } from '../../replica/values/forms.ts';
 import type { ShownChange, ShownEvent } from './shown-events.ts';

@@ -1,5 +1,6 @@
 /** Writes JSON in pieces: the text of JSON.stringify, without ever holding the whole. */
 
+import { isRecord } from '../../common/is-record.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 
 /** The overhead of a value: commas, quotes, and its object in memory. */
@@ -31,15 +32,12 @@ export function* allRoughBytes(value: unknown): Steps<number> {
   return bytes;
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null;
-
 /** The size of a value without its members. @param unseen takes the members */
 function ownBytes(value: unknown, unseen: unknown[]): number {
   let bytes = valueBytes;
   if (typeof value === 'string') bytes += value.length;
   else if (Array.isArray(value)) for (const element of value) unseen.push(element);
-  else if (isObject(value)) {
+  else if (isRecord(value)) {
     for (const key in value) {
       bytes += key.length;
       unseen.push(value[key]);

@@ -71,7 +71,7 @@ function parsedObject(fieldsByName: ReadonlyMap<string, string>, name: string): 
   if (Array.isArray(value) && name === 'operations') {
     throw new BadUserInputError(name, 'must be one operation: batches cannot be sent as multipart');
   }
-  if (!isObject(value)) throw new BadUserInputError(name, 'must be a JSON object');
+  if (!isPlainObject(value)) throw new BadUserInputError(name, 'must be a JSON object');
   return value;
 }
 
@@ -108,10 +108,10 @@ function put(operations: Record<string, unknown>, path: string, file: UploadedFi
 
 /** True for arrays and objects from JSON.parse, and false for a file that was already put in. */
 function isContainer(value: unknown): value is object {
-  return Array.isArray(value) || isObject(value);
+  return Array.isArray(value) || isPlainObject(value);
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
+function isPlainObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }
 
@@ -120,7 +120,7 @@ function isAbsentOrText(value: unknown): value is string | null | undefined {
 }
 
 function isAbsentOrObject(value: unknown): value is Record<string, unknown> | null | undefined {
-  return value === undefined || value === null || isObject(value);
+  return value === undefined || value === null || isPlainObject(value);
 }
 
 function isStrings(value: unknown): value is readonly string[] {

@@ -1,10 +1,11 @@
 /** Reads a table twice, to learn how it spells values and then for documents, so an open question stores nothing. */
+
+import { isRecord } from '../../../common/is-record.ts';
 import { formatKeypath, type Path } from '../../../replica/values/keypath.ts';
 import { JsonProblem } from '../../client/exact-json.ts';
 import { type Field, looseName } from '../../client/fields.ts';
 import { Doubt, listed, quoted, shown } from '../../client/notation.ts';
 import type { DocumentFile, Item, Reading } from '../../client/reading.ts';
-import { isRecord } from '../../client/server.ts';
 import { percentChoices } from '../spelled-numbers.ts';
 import { isNumeric, isTime } from '../spelled-values.ts';
 import { Column } from './csv-column.ts';

@@ -5,9 +5,10 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
+import { isRecord } from '../../../common/is-record.ts';
 import { commandLimits } from '../../../common/limits/commands.ts';
 import { idOf } from '../../../uploads/records/attachments.ts';
-import { isRecord, type Server } from '../../client/server.ts';
+import type { Server } from '../../client/server.ts';
 
 /** What clients claim for a file of another type. */
 const claimedTypes = [

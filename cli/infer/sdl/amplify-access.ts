@@ -1,6 +1,7 @@
 /** Gives a collection the access that its model had in Amplify, or less. Whatever is less gets a note. */
+
+import { isRecord } from '../../../common/is-record.ts';
 import { idField } from '../../../definitions/names.ts';
-import { isRecord } from '../../client/server.ts';
 import { isAboutAccess } from './amplify-relations.ts';
 import { type AuthRule, operationOf, rulesIn, type Who } from './amplify-rules.ts';
 import { type Action, actions, type Grant, type PlannedCollection, type Report } from './plan.ts';

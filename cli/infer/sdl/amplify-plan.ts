@@ -1,9 +1,10 @@
 /** Proposes a collection for each `@model` of an Amplify schema. The app then uses the generated API. */
+
+import { isRecord } from '../../../common/is-record.ts';
 import { indexLimits } from '../../../common/limits/indexes.ts';
 import { idField } from '../../../definitions/names.ts';
 import { dayFrom, instantFrom } from '../../../replica/values/times.ts';
 import { withoutId } from '../../client/fields.ts';
-import { isRecord } from '../../client/server.ts';
 import { isReserved } from '../names.ts';
 import { AccessPlanner, type Layout, type ModelRules, rulesOf } from './amplify-access.ts';
 import { idKeyOf, impliedField, isModel, joinsOf, keysOf } from './amplify-models.ts';

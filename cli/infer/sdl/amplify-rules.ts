@@ -3,8 +3,8 @@
  * https://docs.amplify.aws/gen1/javascript/build-a-backend/graphqlapi/customize-authorization-rules/
  */
 import { type ASTNode, type ConstValueNode, Kind, print, valueFromASTUntyped } from 'graphql';
+import { isRecord } from '../../../common/is-record.ts';
 import { formatKeypath } from '../../../replica/values/keypath.ts';
-import { isRecord } from '../../client/server.ts';
 import { type Action, actions, type Report } from './plan.ts';
 import { type Directive, type SchemaType, textsIn } from './schema.ts';
 

@@ -1,4 +1,6 @@
 /** The user as whom the admin looks: as the fields of a form, and as a parameter of the URL. */
+
+import { isRecord } from '../../../common/is-record.ts';
 import type { ViewedUser } from '../api/api.tsx';
 
 export interface Draft {
@@ -11,14 +13,11 @@ export interface Draft {
 
 export const viewAsParameter = 'viewAs';
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** An empty text counts as an empty object. Undefined if it is no JSON object. */
 export function objectIn(text: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(text.trim() || '{}');
-    return isObject(value) ? value : undefined;
+    return isRecord(value) ? value : undefined;
   } catch {
     return undefined;
   }
@@ -34,7 +33,7 @@ export function userIn(parameter: string | null): ViewedUser | undefined {
   return {
     ...(typeof sub === 'string' && { sub }),
     ...(Array.isArray(roles) && { roles: roles.map(String) }),
-    ...(isObject(claims) && { claims }),
+    ...(isRecord(claims) && { claims }),
   };
 }
 

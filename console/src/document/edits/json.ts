@@ -1,4 +1,6 @@
 /** Reads and changes the JSON of a document, in the spelling of the generic API. */
+
+import { isRecord } from '../../../../common/is-record.ts';
 import type { Json } from '../../../../definitions/shown-types.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 
@@ -9,18 +11,17 @@ const marks = ['$int64', '$uint64', '$attachment', '$unfinished'] as const;
 
 export const isList = (json: Json | undefined): json is readonly Json[] => Array.isArray(json);
 
-const isObject = (json: Json | undefined): json is JsonMap =>
-  typeof json === 'object' && json !== null && !isList(json);
+const isJsonMap = (json: Json | undefined): json is JsonMap => isRecord(json);
 
 /** The text in a value such as `{ "$attachment": "…" }`; undefined for all others. */
 export function marked(json: Json | undefined, mark: (typeof marks)[number]): string | undefined {
-  if (!isObject(json)) return undefined;
+  if (!isJsonMap(json)) return undefined;
   const text = json[mark];
   return typeof text === 'string' && Object.keys(json).length === 1 ? text : undefined;
 }
 
 export const isMap = (json: Json | undefined): json is JsonMap =>
-  isObject(json) && marks.every((mark) => marked(json, mark) === undefined);
+  isJsonMap(json) && marks.every((mark) => marked(json, mark) === undefined);
 
 /** Of an integer beyond 2^53. */
 export const digitsOf = (json: Json | undefined): string | undefined =>
@@ -65,7 +66,7 @@ export function isEqual(one: Json | undefined, other: Json | undefined): boolean
   if (one === other) return true;
   if (isList(one) && isList(other))
     return one.length === other.length && one.every((item, index) => isEqual(item, other[index]));
-  if (!isObject(one) || !isObject(other)) return false;
+  if (!isJsonMap(one) || !isJsonMap(other)) return false;
   const keys = Object.keys(one);
   return (
     keys.length === Object.keys(other).length &&
