@@ -183,8 +183,7 @@ export class Execution {
     const isMutation = operation.definition.operation === 'mutation';
     const touched = isMutation ? new TouchedDocuments(this.#options.audit !== undefined) : undefined;
     const trace = this.#options.tracer?.begin(operation, asked);
-    // In Node 20, members after a spread take ten times as long as members before it.
-    const request = { profile, trace, touched, ...asked };
+    const request = { ...asked, profile, trace, touched };
     return this.#observed(
       operation,
       request,

@@ -1,4 +1,4 @@
-/** Own code that imports the other build of graphql, as it does under Vitest. */
+/** Own code that imports the other build of graphql, as it does with version 16 under Vitest. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
@@ -12,7 +12,8 @@ import { temporaryFolder } from '../../replica/replicas.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { silentLogger as logger } from '../../servers/silent-logger.ts';
 
-const other: typeof import('graphql') = await import(createRequire(import.meta.url).resolve('graphql/index.mjs'));
+/** The CommonJS build, by its path: the package's name leads Node to the ES modules. */
+const other: typeof import('graphql') = createRequire(import.meta.url)('../../../node_modules/graphql/index.js');
 
 const extensions = { code: 'OPEN_CHECKS' };
 function refuse(): never {
