@@ -43,7 +43,7 @@ it('The example of a write passes the checks of all required fields', async () =
     photo: t.attachment(),
   })`);
 
-  expect(names).toEqual(['People', 'Add', 'Watch', 'Files', 'ThisReplica']);
+  expect(names).toEqual(['People', 'Add', 'Watch', 'Files']);
   const person = { _id, name: 'Hello', email: 'ada@example.com', age: 18, level: 'LOW', credit: '5' };
   expect(shown).toEqual({
     people: { totalCount: 1, nodes: [{ ...person, number: '9007199254740993', tags: [], bossId: null }] },
@@ -68,6 +68,7 @@ it('The examples leave out private collections, and write no field that the serv
 it('No write is offered if no value is known to pass', async () => {
   const { names } = await tried(
     "countries: t.collection('Country', { code: t.string({ required: true, pattern: /^\\d{3}$/ }) })",
+    '{ api: { generic: true } }',
   );
 
   expect(names).toEqual(['Countries', 'Watch', 'Files', 'ThisReplica']);
@@ -81,7 +82,7 @@ it('Without definitions, the examples use the generic API', async () => {
 });
 
 it('Without the generic API, the examples keep to the schema that users see', async () => {
-  const options = '{ api: { generic: false, nonNull: true } }';
+  const options = '{ api: { generic: false } }';
   const defined = await tried(
     "days: t.collection('Day', { day: t.date({ required: true, was: 'The Day' }) })",
     options,

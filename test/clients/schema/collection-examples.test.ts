@@ -124,7 +124,7 @@ const open = { JWT_SECRET: '', ADMIN_SECRET: '' };
 const narrowed = { api: { generic: false, nonNull: true } };
 
 it.for([
-  ['with tokens', {}, {}, ['secrets']],
+  ['with tokens', { api: { generic: true } }, {}, ['secrets']],
   ['with tokens and without the generic API', narrowed, {}, ['secrets', undefinedName, 'unknown']],
   ['that is open and without the generic API', narrowed, open, ['secrets', undefinedName, 'unknown']],
 ] as const)('The commands for curl run on a server %s', async ([, options, settings, forAdmin]) => {
