@@ -213,7 +213,6 @@ describe.each(['released', 'present'] as const)('the %s server', (of) => {
     await pass(10_000);
     former.kill();
     await site.restore(isLost ? before : await site.backup());
-    // The release has its own error classes, so it would not know the world's error for a replaced log.
     await settled();
     await deploy(of);
     proxy.behaviour = {};

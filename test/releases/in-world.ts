@@ -2,6 +2,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
+import { LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
 import type * as language from '../../definitions/language.ts';
 import type { ClientBundle } from '../world/device.ts';
 import { bundle } from '../world/platform/bundles.ts';
@@ -21,11 +22,19 @@ export interface Release extends AsyncDisposable {
 const entry = `
   export * from './test/world/program.ts';
   export * as language from './definitions/language.ts';
+  export { LogReplacedError, LogUnavailableError } from './common/errors.ts';
   export { checkDefinitions } from './definitions/check.ts';
   export { readableFormats } from './replica/log/formats.ts';
   export { openReplica } from './replica/running/running-replica.ts';
   export { readConfiguration } from './server/config/configuration.ts';
   export { openTideline } from './server/tideline.ts';`;
+
+/** The world's Redis throws today's errors, which the release must take for its own. */
+function alsoAccept(released: { readonly prototype: object }, present: abstract new (...given: never) => Error): void {
+  const value = (error: object) =>
+    error instanceof present || Object.prototype.isPrototypeOf.call(released.prototype, error);
+  Object.defineProperty(released, Symbol.hasInstance, { value });
+}
 
 export async function loadRelease(): Promise<Release> {
   const folder = await unpackRelease(previousRelease);
@@ -44,6 +53,8 @@ export async function loadRelease(): Promise<Release> {
   await mkdir(dirname(loader));
   await writeFile(loader, "export * from '../server.mjs';");
   const program = await import(loader);
+  alsoAccept(program.LogReplacedError, LogReplacedError);
+  alsoAccept(program.LogUnavailableError, LogUnavailableError);
   return {
     program,
     language: program.language,
