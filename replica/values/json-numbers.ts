@@ -1,6 +1,6 @@
 /** Reads the numbers of JSON by their text, where a double would not do. */
 
-/** Numbers that a double may print otherwise. It also matches within a string that quotes JSON, which only costs time. */
+/** Numbers that a double may print otherwise. A match within a string only costs time. */
 const unusualNumbers = /(?:^|[:,[])\s*(-0|-?\d{16,}|-?\d+[.eE][\d.eE+-]+)(?=\s*(?:[,\]}]|$))/g;
 
 /**

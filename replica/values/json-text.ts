@@ -84,7 +84,7 @@ function firstLongNumber(json: unknown): { readonly keys: readonly string[]; rea
   return undefined;
 }
 
-/** The JSON with a LongNumber in the place of each number that JSON.parse has rounded. @param json parsed from the text */
+/** The JSON with a LongNumber for each number that JSON.parse has rounded. @param json parsed from the text */
 export const keepDigits = <Json>(json: Json, text: string): Json =>
   hasManyDigits(text) ? withNumbersRead(json, text, isRounded, numberFrom) : json;
 
