@@ -24,12 +24,15 @@ const people = (type: string, indexed: boolean) =>
     ]),
     { access, indexes: indexed ? names.map((name) => ['club', name]) : [] },
   );
-const collections = t.defineCollections({
-  clubs: t.collection('Club', { name: t.string() }),
-  members: t.collection('Member', { club: t.reference('clubs', { reverse: 'members' }), user: t.string() }),
-  people: people('Person', true),
-  guests: people('Guest', false),
-});
+const collections = t.defineCollections(
+  {
+    clubs: t.collection('Club', { name: t.string() }),
+    members: t.collection('Member', { club: t.reference('clubs', { reverse: 'members' }), user: t.string() }),
+    people: people('Person', true),
+    guests: people('Guest', false),
+  },
+  { api: { generic: true } },
+);
 
 let site: TestSite;
 beforeAll(async () => {

@@ -37,7 +37,10 @@ const collections = defineCollections(
       { access: { read: inChart, create: inChart, update: inChart, remove: inChart } },
     ),
   },
-  { spokes: { branch: { wards: { write: true }, charts: { write: true }, notes: { write: true } } } },
+  {
+    api: { generic: true },
+    spokes: { branch: { wards: { write: true }, charts: { write: true }, notes: { write: true } } },
+  },
 );
 
 async function openOffline(world: World, moment: string, place: string) {

@@ -77,7 +77,7 @@ it('restarts offline with its rows and its outbox, and says that it cannot sync'
   await phone.restart();
 
   expect((await phone.execute(read)).data).toEqual({ job: { title: 'soon', hours: 0 } });
-  expect((await phone.execute('{ job(id: "j") { document } }')).errors?.[0]?.extensions?.code).toBe('NOT_SYNCED');
+  expect((await phone.execute('{ attachment(id: "none") { size } }')).errors?.[0]?.extensions?.code).toBe('NOT_SYNCED');
   await expect(phone.synced()).rejects.toThrow('call goOnline()');
   await phone.goOnline();
   expect((await phone.execute(read)).data).toEqual({ job: { title: 'done', hours: 0 } });
