@@ -162,7 +162,7 @@ describe('a scope that cannot be synced', () => {
 
     expect(await refusalOf(client, { collection: 'odrers' })).toMatchObject(naming('BAD_USER_INPUT', 'odrers'));
     expect(await refusalOf(client, { collection: 'syncs', where: { ntoe: { eq: '' } } })).toMatchObject(
-      naming('BAD_USER_INPUT', '"ntoe" is not defined'),
+      naming('BAD_USER_INPUT', 'unknown field "ntoe"'),
     );
   });
 

@@ -139,7 +139,7 @@ it.for([
 });
 
 it('The code for tideline/client runs, for a user', async () => {
-  const { url, examplesOf } = await openFilled({ otherCollections: { access } });
+  const { url, examplesOf } = await openFilled({ api: { generic: true }, otherCollections: { access } });
   const token = await tokenOf({ sub: 'ann' });
   const inNode = (options: { url: string }) => createClient({ ...options, webSocketImpl: WebSocket });
 

@@ -528,7 +528,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
   });
 
   it('shows a row without the field that needs the server, and takes that field from the cache', async () => {
-    const { apollo, mount, goOffline } = await open({ ...everything, resolvers: {} });
+    const { apollo, mount, goOffline } = await open();
     await apollo.query({ query: parse('{ message(id: "m10") { id loud } }') });
     await goOffline();
 

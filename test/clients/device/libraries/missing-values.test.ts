@@ -109,7 +109,7 @@ it('says of each value that the device lacks whether its field is non-null', asy
   await upsert(server, 'people', { _id: 'ann' });
   await upsert(server, 'topics', { _id: 't1', editor: 'ann' });
   const device = await World.present.openDevice({ name: 'visitor', server });
-  const { client } = device.openTab({ sync: [{ collection: 'topics' }], resolvers: {} });
+  const { client } = device.openTab({ sync: [{ collection: 'topics' }] });
   await settled();
   device.goOffline();
 
@@ -141,7 +141,7 @@ it('by default, marks no hole within an unsent row, attachment or reference, but
   for (const _id of ['ann', 'bob']) await upsert(server, 'people', { _id });
   for (const _id of ['renamed', 'reassigned']) await upsert(server, 'topics', { _id, editor: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server });
-  const { client } = device.openTab({ sync: [{ collection: 'topics' }, { collection: 'people' }], resolvers: {} });
+  const { client } = device.openTab({ sync: [{ collection: 'topics' }, { collection: 'people' }] });
   await settled();
   device.goOffline();
   const { id: photo } = await client.files.add(new Uint8Array([1, 2, 3]));
@@ -353,7 +353,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
   });
 
   it("keeps the null in a queued mutation's result from a query", async () => {
-    const { tab, goOffline } = await open({ resolvers: {} });
+    const { tab, goOffline } = await open();
     const { apollo, mount, ask } = appOn(tab);
     await ask('{ message(id: "m9") { id rank } }');
     await goOffline();

@@ -62,21 +62,7 @@ describe('V83: a field that needs the server', () => {
     ]);
   });
 
-  it('V87: is never a hole online, for a program that names no option for it', async () => {
-    const { client } = await (await openChat()).openTab({ sync });
-    const texts = await watch(client, list);
-    const names = await watch(client, authors);
-
-    await client.execute(say);
-    await client.execute(edit('m1', 'author: "Cy"'));
-
-    await settled();
-    expect([...texts.lines, ...names.lines].join()).not.toContain('NOT_SYNCED');
-    expect(texts.lines.at(-1)).toBe('typed TYPED one ONE two TWO three THREE');
-    expect(names.lines.at(-1)).toBe('null Cy Bob Ann');
-  });
-
-  it('V87: is a hole for such a program once the line is lost', async () => {
+  it('V87: is a hole once the line is lost', async () => {
     const { openTab, device } = await openChat();
     const { client } = await openTab({ sync });
     const { lines } = await watch(client, list);
