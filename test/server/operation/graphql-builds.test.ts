@@ -42,6 +42,7 @@ const tideline = await createTideline({ collections, dataDir: folder.path, logge
 const server = createServer(tideline.handler).on('upgrade', tideline.upgrade);
 let host: string;
 beforeAll(async () => {
+  await tideline.ready;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   host = `127.0.0.1:${Object(server.address()).port}`;
 });
