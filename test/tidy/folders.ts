@@ -220,7 +220,7 @@ export const circle: readonly string[] = [
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
   '@opentelemetry/api': ['server/telemetry/tracing/'],
   ioredis: ['replica/redis/'],
-  lmdb: ['common/lmdb/', 'replica/lmdb/', 'clients/storage/file-storage.ts'],
+  lmdb: ['common/lmdb/', 'replica/lmdb/', 'clients/migrations/file-folder.ts', 'clients/storage/file-storage.ts'],
   jose: ['server/identity/'],
   multer: ['uploads/'],
   '@pothos/core': ['schema/', 'definitions/extension.ts'],
