@@ -1,4 +1,7 @@
-/** What the device client sends on its own account. Servers trust these texts (W27), so those of the previous protocol must stay. */
+/**
+ * What the device client sends on its own account. Servers trust these texts (W27), so those of the previous protocol
+ * must stay.
+ */
 import { fenceDocument } from './fence-document.ts';
 
 /** V34. A load of added scopes is not `$isShown`, and needs no manifest. */

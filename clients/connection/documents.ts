@@ -1,6 +1,7 @@
 /**
  * The GraphQL documents that every client sends on its own account. A server that runs only trusted documents knows
- * them by their text: server/operation/adapter-documents.ts has the same ones, and keeps those of the previous protocol.
+ * them by their text: server/operation/adapter-documents.ts has the same ones, and keeps those of the previous
+ * protocol.
  */
 
 /** These show nothing of any document. */

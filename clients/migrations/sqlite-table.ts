@@ -1,7 +1,11 @@
 /** The table of a `sqliteStorage` had no column `padding` in its first format. */
 import type { Prepare } from '../storage/sqlite-handle.ts';
 
-/** Call it within a transaction. @param createTable makes the present table @param padding the SQL of that column's value */
+/**
+ * Call it within a transaction.
+ * @param createTable makes the present table
+ * @param padding the SQL of that column's value
+ */
 export function migrateTable(prepare: Prepare, createTable: string, padding: string): void {
   if (prepare('PRAGMA table_info(tideline_entries)').all().length > 2) return;
   for (const sql of [

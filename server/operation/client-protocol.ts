@@ -26,7 +26,10 @@ export function protocolRefusal(named: unknown): TidelineError | undefined {
   return undefined;
 }
 
-/** Clients before 0.4.0 name no number either, but some of their operations give them away. @throws {UpgradeRequiredError} */
+/**
+ * Clients before 0.4.0 name no number either, but some of their operations give them away.
+ * @throws {UpgradeRequiredError}
+ */
 export function checkNotOutdated(request: OperationRequest): void {
   if (hasOutdatedDocument(request) || isOutdatedMutation(request)) throw upgradeRequired();
 }

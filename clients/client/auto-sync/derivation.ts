@@ -221,7 +221,9 @@ export class Derivation implements DerivedScopes {
     return true;
   }
 
-  /** The rows of a preload show before the leader has found out whether they fit the budget. Offline nothing is dropped. */
+  /**
+   * The rows of a preload show before the leader has found out whether they fit the budget. Offline nothing is dropped.
+   */
   #awaitsLeader(key: string, request: ClientRequest): boolean {
     const { reader, connection } = this.#host;
     if (this.#preloads.get(key)?.state !== 'pending' || this.verdictOn(request) !== 'synced') return false;
