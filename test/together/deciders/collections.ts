@@ -38,6 +38,7 @@ export default defineCollections(
     ),
   },
   {
+    api: { generic: true },
     spokes: {
       campaign: {
         stores: { write: true },
