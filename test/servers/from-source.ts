@@ -1,5 +1,6 @@
 /** With `node --import`, leads the names that tsconfig.json has `paths` for to their code, as Node ignores those. */
-import { registerHooks } from 'node:module';
+import { createRequire, registerHooks } from 'node:module';
+import { pathToFileURL } from 'node:url';
 import packageFile from '../../package.json' with { type: 'json' };
 
 const root = new URL('../../', import.meta.url);
@@ -11,11 +12,17 @@ const sources = new Map(
   }),
 );
 
-const ofClients = new URL('test/clients/', root).href;
+const ofClients = createRequire(new URL('test/clients/', root));
+
+/** The server imports this optional peer, which only test/clients installs. */
+const betterAuth = (name: string, importer = '') =>
+  /^better-auth(?:\/|$)/.test(name) && importer.startsWith(new URL('server/', root).href)
+    ? pathToFileURL(ofClients.resolve(name)).href
+    : undefined;
 
 registerHooks({
-  resolve: (name, context, next) =>
-    /^better-auth(?:\/|$)/.test(name)
-      ? next(name, { ...context, parentURL: ofClients })
-      : next(sources.get(name) ?? name, context),
+  resolve(name, context, next) {
+    const url = sources.get(name) ?? betterAuth(name, context.parentURL);
+    return url === undefined ? next(name, context) : { url, shortCircuit: true };
+  },
 });
