@@ -30,7 +30,7 @@ const definitions = `
       }),
     comments: collection('Comment', { issue: reference('issues', { reverse: 'comments' }), body: string() },
       { access: { read: onMyIssue, create: onMyIssue } }),
-  });`;
+  }, { api: { generic: true } });`;
 
 type Headers = Readonly<Record<string, string>>;
 

@@ -25,7 +25,6 @@ it.each<readonly [string, Field, Field]>([
   ['a is new and required, and has no default', undefined, t.int(required)],
   ['a is new and required, and has no default', undefined, t.map({ b: t.int() }, required)],
   ['a is required, and has no default', t.int(), t.int(required)],
-  ['a is required, and has no default', t.int({ ...required, default: 1 }), t.int(required)],
   ['a is required, and has no default', t.date({ ...required, onCreate: t.now }), t.date(required)],
   ['a.c is new and required, and has no default', one, more],
   ['a takes fewer values, with min: 0, max: 5', t.int({ max: 6 }), t.int({ min: 0, max: 5 })],
@@ -42,6 +41,13 @@ it.each<readonly [string, Field, Field]>([
   ['a becomes unique, whatever its case', t.email({ unique: true }), t.email({ unique: { ignoreCase: true } })],
 ])('reports that %s', (said, before, after) => {
   expect(tightenings(before, after)).toEqual([said]);
+});
+
+it('reports that a required field loses its default, for older documents and for clients', () => {
+  expect(tightenings(t.int({ ...required, default: 1 }), t.int(required))).toEqual([
+    expect.stringMatching(/^a loses its default: documents that store no value become incomplete/),
+    'a is required, and has no default',
+  ]);
 });
 
 it.each<readonly [string, Field, Field]>([
