@@ -197,7 +197,7 @@ describe('V8: a watch that no scope covers', () => {
   it('ends a subscription that the server refuses', async () => {
     await using ann = await open();
     const told: unknown[] = [];
-    const refused = 'subscription { cards(first: -1) { totalCount } }';
+    const refused = 'subscription { documents(collection: "cards", first: -1) { totalCount } }';
 
     ann
       .tab()

@@ -44,6 +44,7 @@ export default defineCollections(
     ),
   },
   {
+    api: { generic: true },
     spokes: { shop: { boards: read, memberships: read, cards: write, ballots: write, receipts: write } },
     extend(builder, { transaction }) {
       builder.mutationField('vote', (t) =>

@@ -93,7 +93,7 @@ it.each([0, -3_600_000])(
     await settled();
 
     for (const text of 'abcdef') {
-      await client.execute(post, { text });
+      await client.execute(post, { text }, { waitFor: 'device' });
       await pass(80);
     }
     await settled();
