@@ -1,5 +1,5 @@
 /**
- * A10. Decides who may use an attachment, that is, read its bytes and put it into documents. Its id and hash are no
+ * Decides who may use an attachment, that is, read its bytes and put it into documents. Its id and hash are no
  * secrets, as anyone with an equal file can compute them. So a principal must have uploaded the file, or see a document
  * that contains the attachment now.
  */
@@ -15,7 +15,10 @@ export interface AttachmentAccess {
    * principal.
    */
   readonly through: DocumentKey | undefined;
-  /** S21. That document gives only the record so far: a spoke has put the attachment there, and owes the bytes. */
+  /**
+   * True if a spoke has put the attachment into that document and still owes the bytes, so only the record is readable
+   * (S21).
+   */
   readonly isAwaited?: true;
 }
 

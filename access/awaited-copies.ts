@@ -1,4 +1,7 @@
-/** S21. The admin may copy an attachment whose bytes a spoke owes. The copy waits for them too. */
+/**
+ * The admin may copy an attachment whose bytes a spoke still owes (S21). The document that gets the copy then waits for
+ * those bytes too.
+ */
 import { linkedFileLimits } from '../common/limits/linked-sites.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import { awaitedCollection, awaitedId, debtorOf, type ReadState } from '../replica/hub-records/owed-attachments.ts';

@@ -82,7 +82,8 @@ export class CollectionRights {
   }
 
   /**
-   * A20. A write to a field that the document does not show is refused before the attempt, as by A5.
+   * Finds the update rules that hold before a write. A write to a field that is masked for the user is refused before
+   * it is tried, because its outcome could reveal the hidden value.
    * @throws {ForbiddenError}
    */
   former(document: StoredDocument, written: () => readonly Path[], referred: Referred): Former {
@@ -107,7 +108,7 @@ export class CollectionRights {
     this.#check(action, judged);
   }
 
-  /** A40. @throws {ForbiddenError} */
+  /** Refuses a write to a field that had a read rule, and has left the definitions (A40). @throws {ForbiddenError} */
   checkNotRetired(written: () => readonly Path[]): void {
     if (this.#retired.length === 0) return;
     const paths = written();

@@ -1,6 +1,7 @@
 /**
- * D27. In a write that was made earlier, the fields that the server sets are written as of now: they never conflict,
- * and a time never goes back. Those of a new document have nothing to conflict with.
+ * Writes a user's fields together with those that the server sets. In a backdated write, the server's fields are
+ * written as of now, so they never conflict and a time never goes back. Those of a new document have nothing to
+ * conflict with.
  */
 import { invariant } from '../common/invariant.ts';
 import { additionsToImplied, withoutImplied } from '../definitions/implied-defaults.ts';
@@ -39,7 +40,8 @@ export function upsertCompleted(
   defaults: ValueObject | undefined,
 ): StoredDocument {
   const found = strategy === 'UPDATE_DIFFERENT' ? writer.get(collection, id) : undefined;
-  // D19. The upsert would write the default's members too, which do not differ.
+  // New members of a set that builds on its default are added first. Otherwise the upsert would also store the
+  // default's members, which are unchanged.
   const additions = found ? additionsToImplied(found, fields) : [];
   const compared = additions.length > 0 ? writer.update(collection, id, additions, isCounter) : found;
   const upsert = (some: ValueObject) =>

@@ -1,6 +1,6 @@
 /**
- * A26. Notes what the rules decide for a principal as whom the admin acts. Only the rights of such a principal have
- *      decisions, and they belong to one request.
+ * Records what each rule decides in a request with `viewAs`, for the admin who debugs the rules. Only the rights of
+ * such a request have this record, so other requests do not pay for it.
  */
 import { accessLimits } from '../common/limits/access.ts';
 import type { Definitions } from '../definitions/definitions.ts';

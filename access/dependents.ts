@@ -51,8 +51,9 @@ export function* followRemoval(
 }
 
 /**
- * A24. Whether a removal would take a write to a dependent that its user had not seen. Only what the user may read
- * counts: a refusal would tell of the rest. Call it before the removal, which ends the right to read most dependents.
+ * Whether a cascading removal would delete an edit of a dependent that the removing user had not seen. Only dependents
+ * that the user may read count, because a refusal would reveal the others. Call it before the removal, which ends the
+ * right to read most dependents.
  * @throws {PayloadTooLargeError}
  */
 export function* hasUnseenDependents(
@@ -106,7 +107,8 @@ export function detach(
   const update = (operations: readonly UpdateOperation[]) =>
     writer.asOfNow(() => writer.update(collection, id, operations, () => false));
   update(clearing(document, path, removedId));
-  // D5
+  // Fields that take the time are updated, but not those that take a claim. The user's id in a hidden document could
+  // make a read rule reveal that document to them.
   const [cleared, definition] = [writer.get(collection, id), definitions.get(collection)];
   const stamps = cleared && definition && new ServerValues(definition, nobody, writer.time).stampsOf(cleared);
   if (stamps?.length) update(stamps);

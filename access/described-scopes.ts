@@ -1,4 +1,4 @@
-/** S54. The scopes of a hub's spokes in words, so that two sets of definitions can be compared. */
+/** The scopes of a hub's spokes in words, so that two sets of definitions can be compared. */
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Condition } from '../definitions/rules.ts';
 import { claimsIn } from './refusals.ts';

@@ -8,7 +8,10 @@ import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { updatedAt } from '../replica/crdt/document.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 
-/** S22. At a spoke, `__endedSessions` is the hub's. What the spoke's own admin ends stays here, and holds only here. */
+/**
+ * The sessions that a spoke's own admin has ended, which holds only at that spoke. It may not write to the hub's
+ * `__endedSessions`, or it could revoke other spokes (S22).
+ */
 export const endedAtSpokeCollection = '__endedAtSpoke';
 
 /** In milliseconds since 1970. */

@@ -1,4 +1,4 @@
-/** X1. The request for an erasure: it removes one document, and leaves the rest to a job. */
+/** The request for an erasure: it removes one document, and leaves the rest to a job. */
 
 import { DocumentNotFoundError } from '../common/errors.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
@@ -16,7 +16,8 @@ export function requestErasure(writer: DocumentWriter, { collection, id }: Docum
   const erasure = tombstoneId({ collection, id });
   nextRound(writer, erasure, { collection, id, time: writer.time, ...(subject !== undefined && { subject }) });
   const document = writer.stored(collection, id);
-  // X14. Of this request and an undo that brings the document back, the second in the log runs again.
+  // An undo could bring the document back. Both write the record of the last undo, so whichever is second in the log
+  // runs again, and sees the other.
   if (!isWhole(document?.state)) writer.require(collection, id);
   putRecord(writer, lastUndo.collection, lastUndo.id, { erasure });
   queueFiles(writer, erasure, document ? namedAttachments(document.state) : []);
@@ -39,7 +40,7 @@ export function queueFiles(writer: DocumentWriter, erasure: string, attachments:
 export const erasedError = ({ collection, id }: DocumentName): DocumentNotFoundError =>
   new DocumentNotFoundError(collection, id, 'it was erased, so dismiss this write', undefined, 'document');
 
-/** X5, X51. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
+/** X5. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
 export function checkNotErased(writer: DocumentWriter, name: DocumentName): void {
   if (writer.sight?.isErased(name)) throw erasedError(name);
 }

@@ -1,4 +1,4 @@
-/** A43. What a deploy shows to whom, as JSON. `tideline check` compares the exposures of two deploys. */
+/** What a deploy shows to whom, as JSON. `tideline check` compares the exposures of two deploys. */
 import type { Definitions } from '../definitions/definitions.ts';
 import { readsDefaults } from '../definitions/implied-defaults.ts';
 import type { Ruled } from '../definitions/rule-reach.ts';

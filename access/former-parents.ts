@@ -1,6 +1,9 @@
 /**
- * H10. A past value must pass a rule twice: with today's parents, and with the parents as they were at the time.
- *      A parent is a document behind `is`. Memberships are today's both times, so whoever joins a team reads its past.
+ * A past value must pass a rule twice: with today's parents, and with the parents as they were at the time. Otherwise
+ * moving a parent to another team would show that team what its dependents contained before (H7).
+ *
+ * A parent is a document that a rule reads with `is`. Memberships are today's both times, so whoever joins a team can
+ * read its past. If a parent's past values are unknown, the check decides against the reader.
  */
 import { memoized } from '../common/memoized.ts';
 import type { DocumentName } from '../replica/crdt/delta.ts';

@@ -1,4 +1,7 @@
-/** A43. Rules as formulas in JSON, so that the rules of two deploys can be compared. */
+/**
+ * Rules as logical formulas in JSON, so that `tideline check` can prove that a new rule allows no more than the
+ * deployed one. The proof does not order values: "less than 3" is not proved to imply "less than 5".
+ */
 import { nameOf } from '../definitions/check-conditions.ts';
 import {
   type Comparison,

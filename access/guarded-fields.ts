@@ -20,11 +20,14 @@ export const guardedAtHubCollection = '__guardedAtHub';
 export type GuardedField = {
   readonly collection: string;
   readonly path: Path;
-  /** H9. Whether the field may name the writer of its document. */
+  /** Whether the field may name the writer of its document. */
   readonly namesAuthor: boolean;
 };
 
-/** A41. A record never changes, so replicas cannot disagree about it. */
+/**
+ * The id of a field's record. A record is never changed or deleted, so replicas cannot disagree about it, and a replica
+ * with older definitions cannot end a field's protection.
+ */
 export const recordIdOf = ({ collection, path, namesAuthor }: GuardedField): string =>
   shortHash(JSON.stringify([collection, path, namesAuthor]));
 
@@ -55,7 +58,7 @@ export function namesField(definitions: DefinedCollections, collection: string, 
   return definition !== undefined && namedKeypaths(definition).has(formatKeypath(path));
 }
 
-/** A41. What a spoke's scope gains: the records about its collections. */
+/** The records that a hub sends to a spoke: those about the spoke's collections. */
 export const guardedFieldsFor = (scope: readonly SharedCollection[]): SharedCollection => ({
   collection: guardedAtHubCollection,
   filter: undefined,

@@ -1,6 +1,6 @@
 /**
  * A live query, or a request for changes, with the rules that restrict it.
- * A18. A mask that follows references gets lists of ids, as the read rule does.
+ * A mask that follows references gets lists of ids, as the read rule does.
  */
 import { invariant } from '../common/invariant.ts';
 import { liveLimits } from '../common/limits/live-queries.ts';
@@ -39,7 +39,7 @@ export class GuardedQuery<Query extends Watched> {
     this.#wanted = wanted;
   }
 
-  /** A34. The same query under rules that say the same at present. */
+  /** The same query under other rules, which must currently allow the same documents. */
   under(rules: SightRules): GuardedQuery<Query> {
     return new GuardedQuery(this.#rights, this.#query, this.#want, rules);
   }
@@ -64,7 +64,7 @@ export class GuardedQuery<Query extends Watched> {
       visible: plain,
       hidden: this.#rights.hidden(query.collection),
       masks,
-      // L71.
+      // A query with joins is reopened without a pause when a referenced document changes, so its size is limited.
       ...(this.isJoined && { most: liveLimits.liveDocuments }),
     };
   }

@@ -102,7 +102,7 @@ export class GuardedReader {
     return access;
   }
 
-  /** S21. Whether a document gives the principal no bytes of an attachment until a spoke has sent them. */
+  /** Whether the principal must wait for an attachment of this document until a spoke has sent its bytes (S21). */
   awaits(document: DocumentKey, attachment: string): boolean {
     if (this.isUnlimited || this.#reader.count(owedCollection) === 0) return false;
     const read = (collection: string, id: string) => this.system(collection, id)?.state;
@@ -115,7 +115,11 @@ export class GuardedReader {
     return document === undefined ? [] : namedAttachments(document.state);
   }
 
-  /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
+  /**
+   * Reads one page of the visible documents. A cursor's sort values are looked up only in a visible document, or a
+   * forged cursor could probe a hidden one.
+   * @throws {BadUserInputError}
+   */
   *page(request: PageRequest): Steps<Page> {
     const { collection, order } = request;
     this.rights.decisions?.listed(collection);
@@ -175,7 +179,7 @@ export class GuardedReader {
 
   /**
    * What the principal may know of a change that was made at any time; undefined if nothing. The rules judge each
-   * value by its own fields, and by the documents behind its references (H10).
+   * value by its own fields, and by the documents behind its references.
    * @param time of the change, in milliseconds since 1970
    * @param parents those of this version by default
    */
@@ -190,7 +194,11 @@ export class GuardedReader {
     return seenPastChange(this.rights, change, seenSides(this.rights, change, judge));
   }
 
-  /** H7. Undefined if the principal may know nothing of this history. @param id undefined for all documents */
+  /**
+   * Returns the function that decides what the principal sees of each version, or undefined if they may not read this
+   * history (H7).
+   * @param id undefined for all documents
+   */
   versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
     if (this.isUnlimited) return wholeVersion;
     if (id === undefined) return undefined;
@@ -219,7 +227,7 @@ export class GuardedReader {
     return false;
   }
 
-  /** A4. The number of visible documents. */
+  /** The number of visible documents. */
   *count(collection: string): Steps<number> {
     const filter = yield* this.visibleFilter(collection, undefined);
     if (filter === undefined) return this.#reader.count(collection);
@@ -236,7 +244,7 @@ export class GuardedReader {
     return this.#plans;
   }
 
-  /** X49. Looks a document up, and tells the caller nothing. @see EarlierWrite.onRead */
+  /** Reports a document as read to `EarlierWrite.onRead`, without revealing anything about it to the caller. */
   noteRead(collection: string, id: string): void {
     this.#reader.get(collection, id);
   }

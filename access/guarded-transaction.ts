@@ -40,7 +40,7 @@ export class GuardedTransaction {
   }
 
   /**
-   * A54. The same transaction, for the requests of one custom mutation. The name is part of the object and never
+   * The same transaction, for the requests of one custom mutation. The name is part of the object and never
    * changes, because a request runs again at the commit, and a resolver may still write while the next field runs.
    */
   through(mutation: string): GuardedTransaction {

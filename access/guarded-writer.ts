@@ -40,7 +40,7 @@ import { checkAttachments } from './written-attachments.ts';
 /** Learns which documents somebody tries to write to, whether or not the rules allow it. */
 export interface Touched {
   add(collection: string, id: string): void;
-  /** Learns what the client may not: see A21. */
+  /** Receives the full reason of a refusal, including the details that the client must not learn. */
   refused(refusal: Refusal): void;
 }
 
@@ -49,17 +49,20 @@ export interface RuleObserver {
   judge<Result>(check: () => Result): Result;
 }
 
-/** What a definition adds to a write. D4. Rules judge the document with it, and only the fields that were given. */
+/**
+ * What a definition adds to a write. A rule's filter sees these values, but only the fields that the user gave need the
+ * right to be written.
+ */
 export interface Completion {
   readonly values: ServerValues;
-  /** D13. Whether an upsert must not find a document. */
+  /** Whether the upsert is a creation, which fails if its id is taken. */
   readonly isCreation?: boolean | undefined;
   /** The members of sets that an upsert removes. Rules judge these like given fields. */
   readonly discarded?: readonly Path[] | undefined;
   /** The operations that bring the written fields into the form of their definition first. Rules do not judge these. */
   readonly conversions?: ((before: StoredDocument, isEarlier?: boolean) => readonly UpdateOperation[]) | undefined;
   readonly migration?: MigratedWrite | undefined;
-  /** Learns of each outcome of a write that the rules have allowed (A22). The documents have their hidden fields. */
+  /** Receives each outcome of a write that the rules have allowed. The documents include their hidden fields. */
   written(before: StoredDocument | undefined, after: StoredDocument): void;
 }
 
@@ -140,7 +143,7 @@ export class GuardedWriter extends GuardedReader {
     return new ShownRowChecks(this.#writer, this.rights, (document) => this.#isVisible(document), this.#mutation);
   }
 
-  /** D31. Comes before a write. Does nothing if the principal does not see the document. */
+  /** Migrates a stored document before a write to it. Does nothing if the principal does not see the document. */
   backfill(write: MigratedWrite, id: string): void {
     const document = this.has(write.definition.name, id) && this.#writer.get(write.definition.name, id);
     if (document) this.migrations.prepare(write, document);
@@ -151,7 +154,11 @@ export class GuardedWriter extends GuardedReader {
     this.#writer.require(collection, id);
   }
 
-  /** D10. Rules and definitions judge a write after it is made. @see DocumentWriter.atomically */
+  /**
+   * Rolls a write back if it throws: rules and definitions judge a write after it is made, and a resolver may catch
+   * their error and go on.
+   * @see DocumentWriter.atomically
+   */
   atomically<Result>(write: () => Result): Result {
     try {
       return this.#writer.atomically(write);
@@ -162,7 +169,8 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /**
-   * @param check gets the document as the transaction leaves it, with hidden fields, and also as if it had won (A22)
+   * @param check gets the document as the transaction leaves it, with hidden fields. After a backdated write, it also
+   * gets the document as if that write had won all its conflicts
    * @see DocumentWriter.atCommit
    */
   atCommit({ collection, id }: DocumentKey, check: (document: StoredDocument | undefined) => void): void {
@@ -241,7 +249,8 @@ export class GuardedWriter extends GuardedReader {
         throw takenId(collection, id, before ? 'taken' : 'named');
       });
     const former = before && this.#noting(() => rights.former(before, () => leavesOf(fields), this.referred));
-    // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
+    // An upsert without fields would replace the root's presence entries, which show that a document is a remnant or
+    // has two creators. The document would then escape the stricter rules (R1, R2), so that upsert writes nothing.
     const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
     if (before) this.#convert(before, isCounter, completion);
@@ -289,7 +298,7 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /**
-   * False if the principal does not see the document, or if it stays for writes that its client had not seen (A23).
+   * False if the principal does not see the document, or if it stays for writes that its client had not seen.
    * @param definitions say what happens to the documents that refer to it
    * @param mustBeWhole V29. Such writes then cause a PreconditionFailedError
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
@@ -314,7 +323,7 @@ export class GuardedWriter extends GuardedReader {
     this.forgetSearches();
   }
 
-  /** X1. Needs the right to remove. Only the admin erases a document that is gone. @throws {ForbiddenError} */
+  /** Needs the right to remove. Only the admin erases a document that is gone. @throws {ForbiddenError} */
   erase({ collection, id }: DocumentKey, subject: string | undefined): boolean {
     if (!this.#removable(collection, id) && !this.isUnlimited) return false;
     requestErasure(this.#writer, { collection, id }, subject);
@@ -352,11 +361,12 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, attachment);
     const note = uploadId(attachment, this.subject);
     const isSecond = this.#writer.get(collection, attachment) && !this.#writer.get(uploadsCollection, note);
-    // U3. Written again, the record outlives a removal that another replica has begun.
+    // The record of an unused attachment is written again, so that it survives if another replica is removing it
+    // concurrently.
     const isUnused = unusedMark(this.#writer, attachment) !== undefined;
     this.#writer.upsert(collection, attachment, record, isUnused ? 'MERGE' : 'INSERT_IF_ABSENT', () => false);
     if (isUnused) this.#writer.remove(unusedCollection, attachment);
-    // X48. The admin needs no right, but the note keeps others from discarding the file.
+    // The admin needs no note of an upload, but the note keeps other users from having the file discarded.
     const strategy = this.subject === undefined && !isUnused ? 'INSERT_IF_ABSENT' : 'MERGE';
     this.#writer.upsert(uploadsCollection, note, isSecond ? { isSecond: true } : {}, strategy, () => false);
   }
@@ -374,8 +384,8 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /**
-   * Migrates and judges a write that has been made.
-   * A22. A value that loses may be shown later, so an earlier write is judged as if it had won, and as it has merged.
+   * Migrates and judges a write that has been made. A value that loses a conflict may be shown later, so a backdated
+   * write is judged twice: as if it had won, and as it has merged.
    */
   #finish(before: StoredDocument | undefined, made: StoredDocument, completion: Completion | undefined, check: Check) {
     const migrated = completion?.migration && this.migrations.complete(completion.migration, before, made);

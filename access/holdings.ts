@@ -1,4 +1,7 @@
-/** V183. For a client that can move to another site: refuses what this site would answer or write incompletely. */
+/**
+ * For a client with a list of addresses: refuses an operation that this site could answer or write only in part, so
+ * that the client takes it to a site that has the documents.
+ */
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 

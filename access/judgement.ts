@@ -64,7 +64,8 @@ export function certainly(truth: boolean, condition: Condition, claims: ValueObj
         ? despiteMerges(certainly(true, condition.condition, claims))
         : possibly(certainly(false, condition.condition, claims));
       const some: RuleFilter = { kind: 'some', collection, reference, filter, countsDoubtful: !truth };
-      // Q31. Nothing tells to which creator of a document the referring ones belong, and a remnant was removed.
+      // Neither `some` nor `none` allows anything for an unsettled document: a remnant was removed, and with two
+      // creators nothing shows whose memberships the referring documents are.
       return allOf([negation(unsettled), truth ? some : negation(some)]);
     }
     default: {
@@ -90,7 +91,10 @@ export function negation(filter: RuleFilter): RuleFilter {
   return filter.kind === 'not' ? filter.filter : { kind: 'not', filter };
 }
 
-/** R1, R2. The filter by which a whole document is judged. No merge changes an `_id`. */
+/**
+ * Wraps a filter so that it must also hold for a remnant and for each concurrent creator's version (R1, R2). A filter
+ * on `_id` alone needs no wrapper, because no merge changes an `_id`.
+ */
 export const despiteMerges = (filter: RuleFilter): RuleFilter =>
   [...pathsOf(filter)].every(isIdPath) ? filter : { kind: 'certain', filter };
 

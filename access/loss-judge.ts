@@ -1,6 +1,6 @@
 /**
- * Judges the rows that a device had in a history which the site has lost.
- * V53. A client can claim any row. So a document that the principal never saw is judged as if it never existed.
+ * Decides which of a device's rows a restore has lost. A client can send any row, so a document that the user never saw
+ * is judged as if it had never existed. A row counts as not lost only for a reason that the user could learn anyway.
  */
 import { BadUserInputError, ForbiddenError } from '../common/errors.ts';
 import type { Loss, LossVerdict } from '../common/loss-verdicts.ts';
@@ -101,7 +101,10 @@ export class LossJudge implements Disposable {
     for (const past of this.#pasts) past[Symbol.dispose]();
   }
 
-  /** A lost row has no tombstone if its owner was erased after the restore. X51 tells any writer of an erasure too. */
+  /**
+   * Whether a row or one of its owners was erased. A lost row has no tombstone of its own if its owner was erased after
+   * the restore. This reveals nothing new, as any writer of the row is told of the erasure too.
+   */
   #isErased(row: StoredDocument): boolean {
     const states = statesOf(this.#view);
     return [row, ...this.#ownersOf(row)].some((name) => erasureAt(states, name, this.#time ?? 0) !== undefined);
@@ -147,7 +150,7 @@ export class LossJudge implements Disposable {
     return mayKnow || (yield* this.#sawDocument(row));
   }
 
-  /** V28 tells such a user of the removal too. */
+  /** Whether the user may create the row. Such a user would also learn of its removal from a refused upsert. */
   #mayCreate(row: StoredDocument): boolean {
     try {
       this.#rights.checkUpsert(undefined, row, documentValue(row.state), this.#verdicts);
@@ -158,7 +161,7 @@ export class LossJudge implements Disposable {
     }
   }
 
-  /** L57. `changes` tells the principal of such a document too. */
+  /** Whether the user could see the document earlier. The query `changes` also reveals such a document's removal. */
   *#sawDocument({ collection, id }: Pick<StoredDocument, 'collection' | 'id'>): Steps<boolean> {
     const { past, timeline } = yield* this.#historyOf(collection);
     return momentsOf(past, timeline, collection, id).some(({ seen }) => seen !== undefined);

@@ -1,7 +1,7 @@
 /**
- * Turns the query of a principal into one over whole documents: with the filter of the read rule, and with the masks
- * of fields. The caller says how a rule becomes a filter: at one version, or for a live query.
- * A17. Only the masks that a query depends on are resolved, so any other query is planned as if there were none.
+ * Turns a principal's query into one over unmasked documents, by adding the read rule and the masks of fields. The
+ * caller says how a rule becomes a filter: at one version, or for a live query. Only the masks on which a query depends
+ * are evaluated, so any other query is planned as if there were none.
  */
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter, Mask } from '../replica/query/filters/filter.ts';

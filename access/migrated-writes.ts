@@ -1,6 +1,6 @@
 /**
  * Writes what the `migrate` of a collection returns. These are the server's writes: they are made beneath the rules,
- * and see hidden fields. docs/internals/migrations.md
+ * and see hidden fields.
  */
 
 import { BadUserInputError } from '../common/errors.ts';
@@ -67,7 +67,7 @@ const constrainedPaths = memoized((definition: CollectionDefinition): readonly P
   ...definedFields(definition).flatMap(({ path, field }) => (referenceIn(field)?.mustExist ? [path] : [])),
 ]);
 
-/** D17. The function gets documents as they are stored: a missing value tells it that a document is older. */
+/** The function gets documents as they are stored: a missing value tells it that a document is older. */
 export class MigratedWrites {
   readonly #writer: DocumentWriter;
   readonly #isUnlimited: boolean;
@@ -82,14 +82,14 @@ export class MigratedWrites {
     this.#changed = changed;
   }
 
-  /** D36. The work of `tideline migrate`. */
+  /** The work of `tideline migrate`. */
   migrateByCommand(definition: CollectionDefinition, id: string, versions: Versions): Outcome {
     const found = this.#writer.get(definition.name, id);
     // A spoke decides nothing in a shared collection.
     return found && this.migrate(definition, id, this.#writer.decides(found, []), versions);
   }
 
-  /** D36. Brings a document up to date, under a condition. Undefined if the document stays as it is. */
+  /** Brings a document up to date, under a condition. Undefined if the document stays as it is. */
   migrate(definition: CollectionDefinition, id: string, keepsConflicts = false, versions?: Versions): Outcome {
     const [writer, collection] = [this.#writer, definition.name];
     const found = writer.get(collection, id);
@@ -113,7 +113,7 @@ export class MigratedWrites {
     return operations.length === 0 ? undefined : { after: this.#asOfNow(definition, document, operations) };
   }
 
-  /** D17. The work of `tideline migrate --defaults`. Undefined if the document stays as it is. */
+  /** The work of `tideline migrate --defaults`. Undefined if the document stays as it is. */
   storeDefaults(definition: CollectionDefinition, id: string): Outcome {
     const writer = this.#writer;
     const collection = definition.name;
@@ -131,7 +131,7 @@ export class MigratedWrites {
     return { after: this.#asOfNow(definition, document, operations) };
   }
 
-  /** D31. Brings a document up to date before a write, unless that could make the write fail. */
+  /** Brings a document up to date before a write, unless that could make the write fail. */
   prepare(write: MigratedWrite, document: StoredDocument): void {
     const { definition, replaced } = write;
     const stored = asStored(document);
@@ -144,13 +144,17 @@ export class MigratedWrites {
     );
     const { operations } = checkedBackfill(definition, stored, { replaced: skipped });
     const mayFail = operations.some(({ path }) => isConstrained(path));
-    // M31. Default data that came with an unseen edit would outlive the removal of its field.
+    // Default data that came with an unseen edit has that edit's dot, so it would survive this write's removal of its
+    // field.
     const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(stored, key)) : [];
     const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
     this.#asOfNow(definition, document, [...(mayFail ? [] : operations), ...removals]);
   }
 
-  /** D42. An earlier write replaces only the parts of an old field that it had seen, so the others must move. */
+  /**
+   * Whether a map, set or counter must be migrated although the write replaces it. A backdated write replaces only the
+   * parts that its client had seen, so the others must move first.
+   */
   #keepsParts({ definition }: MigratedWrite, { state }: StoredDocument, key: string): boolean {
     const node = nodeAt(state.root, [key]);
     const hasParts = node !== undefined && shownType(node) !== 'REGISTER';
@@ -159,7 +163,7 @@ export class MigratedWrites {
   }
 
   /**
-   * D33. Adds the fields that follow from a write.
+   * Adds the fields that follow from a write.
    * @returns the refusal too, which must wait for the rules: otherwise it would tell whether the id is taken
    */
   complete(write: MigratedWrite, before: StoredDocument | undefined, made: StoredDocument) {
@@ -189,7 +193,10 @@ export class MigratedWrites {
     return { after, refusal: moved?.refusal ?? parts?.refusal };
   }
 
-  /** D42. Undefined for an ordinary write, which has seen each move. */
+  /**
+   * Follows the write's removals to where `migrate` has moved the values. Undefined for an ordinary write, which has
+   * seen each move.
+   */
   #movedRemovalsOf(write: MigratedWrite, before: StoredDocument): MovedRemovals | undefined {
     const { definition, given } = write;
     const { sight } = this.#writer;
@@ -200,7 +207,10 @@ export class MigratedWrites {
     return new MovedRemovals({ definition, found, before, seen: sight.seenOf(found), isNamed });
   }
 
-  /** D35. A value of a former kind that has lost to an unseen write stays as a conflict, in its new kind. */
+  /**
+   * Converts a written value of the field's previous type that has lost to an unseen write, so that it stays as a
+   * conflict in the new type.
+   */
   #convertLoser(definition: CollectionDefinition, after: StoredDocument, path: Path): StoredDocument {
     const won = this.#writer.asIfWon(after.collection, after.id);
     const [key = ''] = path;
@@ -230,7 +240,7 @@ export class MigratedWrites {
   }
 }
 
-/** D40. A member that the write itself adds stays. */
+/** Discards the migrated forms of the set members that a write discards, unless the write itself adds them. */
 function discardsOf({ definition, given }: MigratedWrite, before: StoredDocument): readonly UpdateOperation[] {
   const removed = given.flatMap(({ path, value }) => (value === undefined ? [path] : []));
   const discards = renamedDiscards(definition, before, removed);

@@ -1,6 +1,6 @@
 /**
- * Q35. A query that names the documents behind a reference needs a verdict on only these. So `issue.comments` is
- * decided once, at the issue, and is then planned as if there were no rule.
+ * If a query's filter gives the ids in a reference, the rule needs evaluating only for these ids. So the rule for
+ * `issue.comments` is decided once, at the issue, and the query is then planned as if there were no rule.
  */
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { Path } from '../replica/values/keypath.ts';

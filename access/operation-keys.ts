@@ -20,5 +20,5 @@ export const storedKeyOf = (principal: Principal, key: string, place = 0): strin
 export const fingerprintOf = (query: string, operationName?: string | null, variables?: object | null): string =>
   hashOf([query, operationName ?? null, variables ?? {}]).slice(0, fingerprintDigits);
 
-/** W36. A key with this fingerprint is used up, and its operation has not counted. */
+/** The fingerprint of a fence (W36). A key with this fingerprint is used up, and its operation was not committed. */
 export const fenceFingerprint = fingerprintOf(fenceDocument);

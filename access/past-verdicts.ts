@@ -1,7 +1,9 @@
 /**
- * Judges the values of a past change by the documents that are behind their references at present.
- * O33. A document that was created after the change is not the one that had its `_id` then. R3 protects an id only
- *      while stored documents name it, and a stored event outlives these.
+ * Judges the values of a past change by the documents to which their references lead at present.
+ *
+ * A document that was created after the change is treated as missing. Otherwise a user could create one under the `_id`
+ * of a removed parent, and so read old events. R3 protects an id only while stored documents reference it, and a stored
+ * event outlives these.
  */
 import { memoized } from '../common/memoized.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
@@ -53,13 +55,16 @@ export class PastVerdicts extends Verdicts {
   }
 }
 
-/** Default data has no time (M15), and a client may give any (W2). Then the place in the log decides. */
+/**
+ * Whether a document was created after a change. Default data has no time (M15), and a backdated write has any time
+ * that its client chose, so for these the position in the log decides.
+ */
 function isAfter(creation: Stamp, { time, stamp }: Moment): boolean {
   if (!creation.isDefault && !creation.isEarlier) return millisecondsOf(creation.time) > time;
   return creation.log === undefined || (creation.log === stamp.log && creation.position > stamp.position);
 }
 
-/** Q31. The rule in which neither `some` nor `none` of the judged document allows anything. */
+/** The rule as it applies to a remnant, for which neither `some` nor `none` allows anything. */
 const asForRemnant = memoized((rule: RuleFilter): RuleFilter => {
   if (rule === unsettled) return everything;
   if ('filters' in rule) return { ...rule, filters: rule.filters.map(asForRemnant) };

@@ -11,11 +11,11 @@ export interface Principal {
   readonly claims: ValueObject;
   /** The expiry of the token, in milliseconds since 1970; undefined if it has none. */
   readonly expiresAtMilliseconds: number | undefined;
-  /** A53. Set if the claims come from `authenticate`, so that the user has never seen them. */
+  /** Set if the claims come from `authenticate`, so that the user has never seen them. */
   readonly isByCookie?: true | undefined;
-  /** A48. Set if a cookie has identified a sender who did not name a user. */
+  /** Set if a cookie has identified a sender whose request did not state a user. */
   readonly isPresumed?: true;
-  /** A25. Set if no token was shown: the admin acts as this principal. `explained`: its rights note their decisions. */
+  /** Set if the admin acts as this principal through `viewAs`. With `explained`, its rights record their decisions. */
   readonly viewed?: 'explained' | 'unexplained';
 }
 

@@ -1,7 +1,9 @@
 /**
- * Says why rules refuse: for each rule of the action, what failed. It names roles and fields, and no stored value.
- * A21. The client learns a failed condition only if it could test that condition itself, on fields that it sees. Else
- *      it learns all conditions that it cannot test, as one of these failed. The operator learns which.
+ * Explains why the rules refuse a write: for each rule of the action, which part failed. The text has roles and field
+ * names, and never a stored value.
+ *
+ * A client learns which condition failed only if it could test that condition itself, on fields that it sees. Otherwise
+ * it gets all conditions that it cannot test, and learns that one of them failed. The operator learns which.
  */
 import { ForbiddenError } from '../common/errors.ts';
 import { nameOf } from '../definitions/check-conditions.ts';
@@ -75,7 +77,7 @@ export const explainRefusal = ({ members, id }: Refusal): string =>
 export function reasonsOf({ about: { action, field }, id, allowed, rules }: Account): string {
   const allowing = rules.flatMap(({ rule, failed }) => (failed === undefined ? rule : []));
   if (allowed && id === undefined) return `shown where ${allowing.join(' or ')} holds`;
-  // R2. Each creator's version may pass another rule.
+  // The versions of two concurrent creators may each pass a different rule (R2).
   if (allowed) return allowing.length === 0 ? 'several rules together allow it' : `${allowing[0]} allows it`;
   if (rules.length === 0) return `no rule allows it: ${field ?? `access.${action}`} is for the admin`;
   return rules.flatMap((one) => (one.failed === undefined ? [] : `${one.rule} ${problemOf(one)}`)).join('; ');
@@ -122,7 +124,7 @@ export const refusalIn = (error: unknown): Refusal | undefined =>
 export const mayNot = ({ action, collection }: Refused, id: string): string =>
   `you may not ${action} document ${JSON.stringify(id)} of ${JSON.stringify(collection)}`;
 
-/** A6, R3. The client learns no reason. */
+/** The error for an id that a hidden document has (A6), or refers to (R3). It gives the client no reason. */
 export function takenId(collection: string, id: string, failed: 'taken' | 'named'): ForbiddenError {
   const refused = { collection, action: 'create' } as const;
   const cause = new Refusal(refused, [{ rule: 'access.read', failed }], id);
@@ -167,7 +169,7 @@ export function blamed(condition: Condition, holds: (condition: Condition) => bo
         const blame = blamed(member, (last) => holds(afterOthers(last)), isSearched);
         return isSearched ? { ...blame, condition: afterOthers(blame.condition) } : blame;
       }
-      // A13. A reference back to the written document no longer leads to what the rule saw.
+      // No single condition fails here if the write has changed a document to which the rule's reference leads back.
       return { condition, fields: fieldsIn(condition) };
     }
     case 'or': {

@@ -1,6 +1,6 @@
 /**
- * What a removal that was made earlier may leave behind: the writes that its client had not seen (W3).
- * docs/internals/earlier-writes.md has the rules.
+ * Decides what a backdated removal may leave behind: the writes that its client had not seen. Such a remnant must grant
+ * no access that the document did not grant.
  */
 import { memoized } from '../common/memoized.ts';
 import type { DefinedCollections } from '../definitions/definitions.ts';
@@ -24,9 +24,9 @@ export type Sight = (document: StoredDocument) => StoredDocument | undefined;
 const keep = new Error('the document stays');
 
 /**
- * A23. Removes a document, unless what would be left is no proper remnant.
- * @param mayLeaveRemnant false for a removal that must be whole (V29)
- * @returns false if the document stays as it is
+ * Removes a document, unless what would be left is not a valid remnant.
+ * @param mayLeaveRemnant false for a removal that must be complete (V29)
+ * @returns false if the document stays unchanged
  */
 export function removeNamed(
   writer: DocumentWriter,
@@ -57,7 +57,10 @@ export function removeNamed(
   }
 }
 
-/** A24. Removes a document that refers to a removed one. It cannot stay, so all that was not seen becomes a remnant. */
+/**
+ * Removes a document that refers to a removed one. It cannot stay, so the writes that the client had not seen become a
+ * remnant.
+ */
 export function removeDependent(writer: DocumentWriter, definitions: DefinedCollections, before: StoredDocument): void {
   const { collection, id } = before;
   writer.remove(collection, id, { endsCreation: true });

@@ -12,7 +12,7 @@ export interface Removal {
   readonly writer: DocumentWriter;
   readonly definitions: DefinedCollections;
   readonly sight: Sight;
-  /** V29. A device or an adapter has queued the removal, and can hand it back to its user. */
+  /** Set if a device or an adapter has queued the removal, and so can report a refusal to its user (V29). */
   readonly mustBeWhole: boolean;
   /** Learns of each dependent that is changed or removed. */
   onWritten(dependent: DocumentKey): void;
@@ -22,7 +22,7 @@ const changedMeanwhile =
   'was not removed, because it or something that belongs to it has changes that you had not seen';
 
 /**
- * @returns false if the document stays for writes that its client had not seen (A23)
+ * @returns false if the document stays for writes that its client had not seen
  * @throws {PreconditionFailedError} the removal must be whole, and is not @see followRemoval
  */
 export function* removeWithDependents(document: StoredDocument, removal: Removal): Steps<boolean> {
@@ -36,7 +36,10 @@ export function* removeWithDependents(document: StoredDocument, removal: Removal
   return true;
 }
 
-/** V29. @returns false if a remnant would stay, other than that of a dependent which the remover does not see */
+/**
+ * Removes a document with its dependents (V29).
+ * @returns false if a remnant would stay, other than that of a dependent which the user may not read
+ */
 function* removeWhole(document: StoredDocument, { writer, definitions, sight, onWritten }: Removal): Steps<boolean> {
   if (yield* hasUnseenDependents(writer, definitions, document, sight)) return false;
   if (!removeNamed(writer, definitions, document, sight, false)) return false;
@@ -49,7 +52,7 @@ function* removeWhole(document: StoredDocument, { writer, definitions, sight, on
     const remnant = writer.isRemoved(collection, id) && writer.get(collection, id);
     if (remnant && sight(remnant)) {
       if (writer.hasUnseen(collection, id, givenLeaves(definitions, remnant))) return false;
-      // A24. The user had seen these values under the token of another collection.
+      // The user had seen these values under the token of another collection, so they are removed too.
       writer.asOfNow(() => writer.remove(collection, id));
     }
     yield;

@@ -1,4 +1,4 @@
-/** C28. Says in which sequences a principal may hold numbers in advance. */
+/** Says in which sequences a principal may hold numbers in advance. */
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { type UniqueKey, uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { isWithin } from '../replica/values/keypath.ts';

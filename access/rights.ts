@@ -28,11 +28,11 @@ export interface Rights {
   readonly followsReferences: boolean;
   /** The names of the collections that can have rules. */
   readonly defined: readonly string[];
-  /** A26. Only for a principal whose decisions are explained. */
+  /** Only for a principal whose decisions are explained. */
   readonly decisions?: Decisions | undefined;
   /** The condition that a document must meet to be seen; undefined if all documents may be seen. */
   visible(collection: string): RuleFilter | undefined;
-  /** H11. The condition of `access.history`; undefined if the collection has no such rule. */
+  /** The condition of `access.history`; undefined if the collection has no such rule. */
   history(collection: string): RuleFilter | undefined;
   /** The fields that are hidden in every document of a collection. */
   hidden(collection: string): readonly Path[];
@@ -43,9 +43,10 @@ export interface Rights {
   /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
   waysBack(collection: string): readonly (readonly Link[])[];
   /**
-   * A13. Judges a document as it is before an update. Ask first: the write may change referred documents.
-   * @param written the keypaths that the write names
-   * @throws {ForbiddenError} the document does not show one of them to the principal
+   * Evaluates the update rules on a document before a write. Call it first: the write may change a referenced document,
+   * and must not grant the right that it needs.
+   * @param written the keypaths that the write sets or removes
+   * @throws {ForbiddenError} one of them is masked for the principal in this document
    */
   former(before: StoredDocument, written: () => readonly Path[], referred: Referred): Former;
   /**

@@ -1,7 +1,8 @@
 /**
- * The condition of a rule for one principal: a filter that may follow references, in both directions.
- * A14. One document is judged by reading the documents that it refers to, and by looking up those that refer to it.
- *      Only a list needs a search behind the references, which yields to other work (L65).
+ * The condition of a rule for one principal: a filter that may follow references in both directions.
+ *
+ * To judge one document, the server reads the documents to which it refers, and looks up those that refer to it. Only a
+ * list needs a search behind the references, and that search pauses for other work (L65).
  */
 
 import { PayloadTooLargeError } from '../common/errors.ts';
@@ -48,7 +49,10 @@ export interface Some {
   readonly collection: string;
   readonly reference: Path;
   readonly filter: RuleFilter;
-  /** Q31. Whether a remnant counts, and a document whose creators disagree on the reference: they do for `none`. */
+  /**
+   * Whether a remnant counts as a match, and a document whose creators disagree on the reference. They do for `none`,
+   * so that a doubtful case denies access.
+   */
   readonly countsDoubtful: boolean;
 }
 

@@ -58,13 +58,15 @@ export interface Judged {
 
 export interface Former {
   readonly document: StoredDocument;
-  /** A13. Those whose `before` held. The write may change the documents behind references. */
+  /**
+   * The rules whose `before` condition held. They are found before the write, which may change referenced documents.
+   */
   readonly passed: readonly Alternative[];
 }
 
 /** How a failure is told. */
 export interface Telling {
-  /** A21. The fields whose conditions the client cannot test; undefined for the operator, who may know all. */
+  /** The fields whose conditions the client cannot test; undefined for the operator, who may know all. */
   readonly unseen: readonly Path[] | undefined;
   /** The name of the field that a write changes. */
   readonly fieldOf: (path: Path) => string;
@@ -161,7 +163,7 @@ export class RuleList {
   }
 }
 
-/** A54. A caller that names no mutation passes no `through`, so a new way of writing is closed by default. */
+/** A caller that names no mutation passes no `through`, so a new way of writing is closed by default. */
 const admits = ({ through }: Alternative, mutation: string | undefined): boolean =>
   through === undefined || (mutation !== undefined && through.includes(mutation));
 

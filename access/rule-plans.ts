@@ -1,8 +1,8 @@
 /**
- * Turns a rule that follows references into a filter for one query, at one version. Each join is decided from the
- * cheaper end: by verdicts on the ids that the query names, by a list of all ids for which it holds, or by a test of
- * each document that the query reads.
- * Q3. A query under a rule costs what its reader sees or what it names, never what others have.
+ * Turns a rule that follows references into a filter for one query, at one version. Each join is evaluated in the
+ * cheapest of three ways: for the ids that the query's filter gives, by listing all ids for which the join holds, or by
+ * testing each document that the query reads. So a query's cost depends on what its user sees or asks for, and never on
+ * the data of other tenants.
  */
 
 import { liveLimits } from '../common/limits/live-queries.ts';
@@ -59,9 +59,9 @@ export class RulePlans {
   }
 
   /**
-   * Q34. A reader who sees much of a collection gets a page by a walk with a test. The matches may lie far apart, so
-   * the walk gives way to the list once it has cost as much.
-   * @param read reads the page with a filter of the rule
+   * Reads a page under a rule. For a user who sees much of a collection, it reads in the page's order and tests each
+   * document. The matches may lie far apart, so it switches to the list of ids once it has cost as much as that list.
+   * @param read reads the page with a filter for the rule
    */
   *page(request: PageRequest, rule: RuleFilter, read: (visible: Filter | undefined) => Steps<Page>): Steps<Page> {
     const { first, last, offset = 0 } = request;
@@ -107,7 +107,7 @@ export class RulePlans {
       const ids = namedIds(query.filter, pathOfJoin(join));
       return ids === undefined ? [] : [{ join, ids }];
     });
-    // R2. The rule also judges the reference of a second creator, which may be another one.
+    // The rule also tests the reference that a concurrent creator wrote, which may lead to another document (R2).
     if (named.length === 0 || (yield* this.#hasUnsettled(query))) return rule;
     const decided = new Map<Join, ReadonlyMap<string, boolean>>();
     for (const { join, ids } of named) {

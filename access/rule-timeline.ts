@@ -1,8 +1,10 @@
 /**
- * What a rule said of documents at each position of a past.
- * Q40. A join turns for an id if its verdict there changes. Turns are found from the far end: from the changed
- *      documents behind the last reference, to those that refer to them. A verdict at a position is the present one,
- *      undone by each turn since. So the cost is that of what changed and what turned.
+ * Evaluates a rule at past log positions, to find the documents that a user has gained or lost.
+ *
+ * A join turns for an id at a position if its result for that id changes there. Turns are found backwards: from the
+ * changed documents behind the last reference, to the documents that refer to them. The result at a past position is
+ * the current result, inverted once for each later turn. So the cost depends only on what changed and turned, and past
+ * versions need no index.
  */
 import type { LoggedTimeline } from '../replica/changes-page.ts';
 import type { Position } from '../replica/crdt/version.ts';
@@ -91,13 +93,16 @@ export class RuleTimeline implements Timeline {
     const filters = [...this.#turns].flatMap(([join, turns]): readonly Filter[] => {
       const values = [...turns].flatMap(([id, positions]) => (positions.some((one) => one >= position) ? id : []));
       if (values.length === 0) return [];
-      // R2. An index has a document with two creators only under the reference of one.
+      // An index lists a document with two concurrent creators only under one creator's reference (R2).
       return [{ kind: 'in', path: pathOfJoin(join), values }, ...(join.kind === 'is' ? [unsettled] : [])];
     });
     return filters.length === 0 ? undefined : { kind: 'or', filters };
   }
 
-  /** Q43. The timeline without the ids that turn after the log's head: these keep their present verdicts. */
+  /**
+   * The timeline without the turns that journaled writes and evictions cause, which have no log position. Such an id
+   * keeps its current result at all positions.
+   */
   upTo(head: Position): LoggedTimeline {
     const unlogged: string[] = [];
     const logged = new Map<Join, Turns>();

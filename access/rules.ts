@@ -46,7 +46,7 @@ export function rightsByRules(
       roles: roles.filter((role) => principal.roles.includes(role)),
       claims: principal.claims,
     };
-    // A25. Nobody shares these, and they displace nobody's.
+    // The rights of a `viewAs` request are not cached, so no real user shares them or loses a cache entry to them.
     if (principal.viewed)
       return new RightsByRules(definitions, admin.key, holder, reach, principal.viewed === 'explained');
     const name = textOf([
@@ -80,7 +80,7 @@ export const everyRight = (definitions: Definitions): Rights => ({
 
 function fingerprintOf({ collections }: Definitions): string {
   const shapes = collections.map(({ name, type, fields }) => [name, type, shapesOf(fields)]);
-  // D16. Another default changes documents without a write, so the copies of clients must begin anew.
+  // Another default changes documents without a write, so the copies of clients must begin anew.
   return shortHash(textOf([...shapes, ...impliedByCollection(collections)]));
 }
 

@@ -24,7 +24,7 @@ export function sideOf(rights: Rights, document: StoredDocument, masked: readonl
 export const hidesWrite = (sides: readonly Pick<Side, 'hidden'>[], written: Path): boolean =>
   sides.some(({ hidden }) => hidden.some((path) => isWithin(written, path)));
 
-/** A19. The fields whose values appear or disappear. */
+/** The fields whose values appear or disappear. */
 export const turnedPaths = (was: Side, is: Side): readonly string[] => [...onlyIn(was, is), ...onlyIn(is, was)];
 
 const onlyIn = ({ shown }: Side, { hidden }: Side): readonly string[] =>

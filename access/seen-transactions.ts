@@ -1,8 +1,9 @@
 /**
- * Transactions as a principal sees them. A document that comes into sight is like a new one, and one that gets out of
- * sight is like a removed one. A field that appears or disappears is like a written one (A19).
- * Q46. This holds too if the transaction wrote only documents behind the references of the rule. Each transaction is
- *      judged by these documents as they were at its position.
+ * Transactions as a principal sees them. A document that becomes visible appears as created, one that becomes hidden as
+ * removed, and a field that appears or disappears as written.
+ *
+ * This also holds if the transaction wrote only documents that the rule references. Each transaction is judged by these
+ * documents as they were at its position.
  */
 import { HistoryUnavailableError, PayloadTooLargeError } from '../common/errors.ts';
 import { liveLimits } from '../common/limits/live-queries.ts';

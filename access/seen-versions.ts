@@ -1,9 +1,11 @@
 /**
- * What a principal may know of the history of one document.
- * H7. The principal must see the document now or, if it is removed, as it was at its removal. Then each version is
- *     judged like the event of a sink: by its own fields, and by the documents behind its references (H10).
- * H11. `access.history` must hold wherever the read rules must. Without that rule, a visitor gets no removed document
- *      and no author.
+ * What a principal may know of the history of one document (H7).
+ *
+ * The principal must see the document now or, if it is removed, as it was at its removal. Then each version is judged
+ * like the event of a sink: by its own fields, and by the documents that it references.
+ *
+ * The rule `access.history` must hold wherever the read rules must. Without that rule, an anonymous visitor gets no
+ * removed document and no author.
  */
 
 import type { DocumentName } from '../replica/crdt/delta.ts';
@@ -66,7 +68,8 @@ function judgeWith(
   const referred = last ? verdictsAt(last, judged) : reader;
   if (!isVisible(rights, judged, referred) || (isRestricted && present === undefined)) return undefined;
   if (rule && !predicateOf(rule)(judged, referred)) return undefined;
-  // H9. A retired field keeps hiding the author whom it names.
+  // A hidden field that names the writer also hides the version's author, even after a deploy has deleted its
+  // definition.
   const hidesAuthor = isRestricted || rights.retired(judged.collection).some(({ namesAuthor }) => namesAuthor);
   return (version) => {
     const change = wholeVersion(version);
@@ -100,7 +103,7 @@ export function wholeVersion(version: DocumentVersion): SeenVersion {
   return { collection, kind, paths, before, after, hidden: [], subject };
 }
 
-/** H8. Knows from the history which of today's documents are those that a version referred to. */
+/** Knows from the history which of today's documents are those that a version referred to. */
 class VersionVerdicts extends PastVerdicts {
   protected readonly versions: Versions;
   protected readonly version: DocumentVersion;
@@ -139,7 +142,7 @@ class VersionVerdicts extends PastVerdicts {
   }
 }
 
-/** H12. For whoever removed a team, the memberships that went with it still count. */
+/** Lets whoever removed a team read that removal: the memberships that were removed with it still count. */
 class RemoverVerdicts extends VersionVerdicts {
   override ruleFor(document: StoredDocument, rule: RuleFilter): RuleFilter {
     const isJudged = document.collection === this.version.collection && document.id === this.version.id;

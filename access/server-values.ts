@@ -1,6 +1,6 @@
 /**
  * Gives the fields of `onCreate` and `onWrite` their values, and keeps the other writes of a document away from all
- * fields that the server sets. docs/internals/defined-writes.md has the rules.
+ * fields that the server sets.
  */
 import { ForbiddenError } from '../common/errors.ts';
 import { claimAs, claimAt } from '../definitions/claims.ts';
@@ -23,7 +23,7 @@ import { emptyObject, isValueObject, type Value, type ValueObject } from '../rep
 import type { Principal } from './principal.ts';
 import { Refusal } from './refusals.ts';
 
-/** D2. The fields of an upsert without those that the server sets, unless the admin gives them. */
+/** The fields of an upsert without those that the server sets, unless the admin gives them. */
 export function givenFields(
   definition: CollectionDefinition,
   { isAdmin }: Principal,
@@ -32,7 +32,7 @@ export function givenFields(
   return isAdmin || serverFieldsOf(definition).length === 0 ? fields : withoutServerFields(definition, fields);
 }
 
-/** D2. Like `givenFields`, for an update. */
+/** Like `givenFields`, for an update. */
 export function givenOperations(
   definition: CollectionDefinition,
   { isAdmin }: Principal,
@@ -66,7 +66,7 @@ export interface Signer {
   readonly claims: ValueObject;
   /** False for those whom no rule limits: they may have no token, and the field then stays as it is. */
   readonly needsClaims: boolean;
-  /** A53. Set if the user has never seen the claims, so that an error must not quote them. */
+  /** Set if the user has never seen the claims, so that an error must not quote them. */
   readonly isByCookie?: true | undefined;
 }
 
@@ -93,7 +93,7 @@ export class ServerValues {
   }
 
   /**
-   * D1. The fields to store for those that an upsert gives.
+   * The fields to store for those that an upsert gives.
    * @param before with its hidden fields; undefined if the upsert creates the document
    * @throws {ForbiddenError} a claim is missing, or does not fit its field
    */
@@ -109,7 +109,7 @@ export class ServerValues {
     return fields;
   }
 
-  /** D1. The operations to carry out for those that an update gives. @throws {ForbiddenError} like `fields` */
+  /** The operations to carry out for those that an update gives. @throws {ForbiddenError} like `fields` */
   operations(given: readonly UpdateOperation[], before: StoredDocument): readonly UpdateOperation[] {
     if (this.#fields.length === 0 || given.length === 0) return given;
     const operations = this.#mapsMadeIn(before);
@@ -159,7 +159,7 @@ export class ServerValues {
     return this.#fields.some(({ path }) => path.length === at.length && isWithin(path, at));
   }
 
-  /** D3. Null in the place of a map with fields of the server becomes null for each of its other members. */
+  /** Null in the place of a map with fields of the server becomes null for each of its other members. */
   #keepingServerFields(given: ValueObject, above: Path, before: StoredDocument): ValueObject {
     const fields = Object.assign(emptyObject(), hiddenByWrite(before, above), given);
     for (const key in given) {
@@ -174,7 +174,7 @@ export class ServerValues {
   }
 
   /**
-   * D3. Replaces or removes a map with fields of the server member by member. Writing their values again would settle
+   * Replaces or removes a map with fields of the server member by member. Writing their values again would settle
    * their conflicts, and undo a concurrent correction by the admin.
    * @param earlier the operations before this one, which may have added members
    */

@@ -1,6 +1,6 @@
 /**
- * V140. What a queued custom mutation did on its device, as `extensions.device.effects` has it. The device makes this
- * list, and the server compares its own run with it. docs/internals/queued-operations.md has the rules.
+ * What a queued custom mutation did on its device, as `extensions.device.effects` has it. The device makes this list,
+ * and the server compares its own run with it (V140).
  */
 import { sha256Hex } from '../common/sha256.ts';
 import { valueAt } from '../replica/crdt/document.ts';

@@ -1,6 +1,6 @@
 /**
- * Holds a queued operation to the rows that its device showed. docs/internals/queued-operations.md has the rules.
- * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
+ * Checks a queued operation against the rows that its device showed (V27, V30). A client can claim any row, so a hidden
+ * document gets the same refusal as one that never existed.
  */
 import { DocumentNotFoundError, ForbiddenError } from '../common/errors.ts';
 import type { IfRemoved } from '../definitions/definitions.ts';
@@ -14,7 +14,7 @@ import { fieldsReadBy } from './rule-timeline.ts';
 import { isVisible } from './sight.ts';
 import { Verdicts } from './verdicts.ts';
 
-/** A creation that may bring back a removed membership or other document (V32), or a removal without effect (V30). */
+/** A creation that may bring back a removed membership or other document, or a removal without effect (V30). */
 export type Doubt = 'membership' | 'creation' | 'removal';
 
 /** Serves a write whose operation does not say whether the device showed its row. */
@@ -81,7 +81,7 @@ export class ShownRowChecks implements ShownRows {
     const { sight } = this.#writer;
     sight?.noteWrite(row, 'upsert');
     if (showed) refuse(row);
-    // V28. The operation does not say, so the token tells.
+    // The operation does not say whether the device showed the row, so its token decides whether the upsert is an edit.
     const removal = sight?.missedRemovalOf(row, device.subject);
     if (sight === undefined || removal === 'none') return;
     const isMembership = device.doubts?.hasMemberships(row.collection);
@@ -101,9 +101,9 @@ export class ShownRowChecks implements ShownRows {
     });
   }
 
-  /** V30. A removal does not pass over a shown row in silence. */
+  /** Refuses the removal of a row that the device showed, if the row has become hidden since (V30). */
   checkRemoval(row: DocumentKey, wasShown: boolean | undefined, doubts: Doubts | undefined): void {
-    // S64. The row may have left the device because the device has moved to a site that lacks it.
+    // The row may have left the device because the device has moved to a site that lacks it.
     if (wasShown || this.#writer.sight?.wasShownElsewhere(row)) this.checkUnmatched(row, 'remove');
     if (wasShown !== undefined || doubts === undefined) return;
     const isHidden = this.#isMissing(row) && this.#writer.stored(row.collection, row.id) !== undefined;
@@ -117,12 +117,14 @@ export class ShownRowChecks implements ShownRows {
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
     if (!this.#isMissing(row) || this.#isAboutToBeErased(row)) return;
     if (!this.isKnownAsRemoved(row)) refuse(row);
-    // S64. The row may not have arrived yet. If the site is behind the device, the refusal is not final.
+    // The row may not have arrived yet. If the site is behind the device, the refusal is not final.
     if (this.#writer.sight?.mayBeElsewhere(row)) refuse(row);
     if (write === 'remove') this.#removeAgain(row);
   }
 
-  /** V33. The first removal may be a mistake, whose undo must not cancel this removal. */
+  /**
+   * Records a second removal of a removed row. The first removal may be a mistake, whose undo must not cancel this one.
+   */
   #removeAgain(row: DocumentKey): void {
     const { sight } = this.#writer;
     if (sight?.missedRemovalOf(row, undefined) !== 'missed' || sight.isErased(row)) return;
@@ -140,7 +142,7 @@ export class ShownRowChecks implements ShownRows {
     }
   }
 
-  /** X51. The job has yet to reach the document. */
+  /** Whether the erasure of a row is requested, and the job has yet to write its tombstone. */
   #isAboutToBeErased(row: DocumentKey): boolean {
     const { sight } = this.#writer;
     return sight?.isErased(row) === true && anyTombstoneOf(statesOf(this.#writer), row) === undefined;

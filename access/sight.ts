@@ -63,7 +63,7 @@ export const both = (one: Filter | undefined, other: Filter | undefined): Filter
 export type HiddenFields = Pick<Rights, 'hidden'> & Partial<Pick<Rights, 'whyHiddenEverywhere'>>;
 
 /**
- * A1, A2. Neither the filter nor the order may depend on a hidden field.
+ * A1. Neither the filter nor the order may depend on a hidden field.
  * @throws {BadUserInputError} the query names a hidden field, or one above or below it
  */
 export function checkQuery(rights: HiddenFields, { collection, filter, order = [] }: Query): void {
@@ -73,7 +73,7 @@ export function checkQuery(rights: HiddenFields, { collection, filter, order = [
 }
 
 /**
- * A5. Refuses a write to a hidden field before the attempt, because its success could reveal the field's value.
+ * Refuses a write to a hidden field before the attempt, because its success could reveal the field's value.
  * @throws {BadUserInputError}
  */
 export function checkOperations(

@@ -1,4 +1,9 @@
-/** O32. The authors of the writes that the handlers of sinks make. */
+/**
+ * The authors of the writes that the handlers of sinks make.
+ *
+ * An author is a hash of the sink's name and of the number of handlers' writes that led to this one. So the next
+ * handler knows the length of that chain, and handlers cannot trigger each other for ever.
+ */
 import { sinkLimits } from '../common/limits/sinks.ts';
 import { memoized } from '../common/memoized.ts';
 import type { Definitions } from '../definitions/definitions.ts';

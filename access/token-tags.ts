@@ -18,7 +18,11 @@ const partsOf = (token: string) => tagParts.exec(tagOf(token) ?? '')?.groups;
 
 const tagFor = memoized(({ key }: Rights) => createHash('sha256').update(key).digest('base64url').slice(0, 8));
 
-/** @param unlogged Q43. A token of `changes` has it behind the hash. */
+/**
+ * Adds the tag of these rights to a token.
+ * @param unlogged for a token of `changes`: a digest of the ids whose visibility journaled writes or evictions have
+ * changed. If it differs at the next request, the client must load its copy again
+ */
 export const taggedFor = (rights: Rights, token: string, unlogged = ''): string =>
   withTag(token, tagFor(rights) + unlogged);
 
@@ -30,7 +34,10 @@ export function retaggedFor(rights: Rights, token: string): string {
   return taggedFor(rights, withoutTag(token), rest);
 }
 
-/** V53. A lost token has the hash of one collection's read rules as its tag, so that it outlives other deploys. */
+/**
+ * Tags a token that a restore has lost with the hash of one collection's read rules, so that it stays valid across
+ * deploys that leave these rules alone.
+ */
 export function taggedForReadRules(rights: Rights, collection: string, token: string): string {
   const rules = [sightRules(rights, collection), rights.hidden(collection)];
   return withTag(withoutTag(token), shortHash(textOf(rules)));

@@ -1,7 +1,4 @@
-/**
- * Marks of attachments that no document contains, as documents of a system collection with the attachment's id.
- * docs/internals/unused-attachments.md has the rules.
- */
+/** Marks of attachments that no document contains, as documents of a system collection with the attachment's id. */
 import { AttachmentNotFoundError } from '../common/errors.ts';
 import { documentValue } from '../replica/crdt/document.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
@@ -23,8 +20,8 @@ export function unusedMark(reader: DocumentReader, attachment: string): UnusedMa
 }
 
 /**
- * U2. A write that puts an attachment into a document ends its mark.
- * @throws {AttachmentNotFoundError} U3. it has expired
+ * Removes the mark of an unused attachment that a write puts into a document.
+ * @throws {AttachmentNotFoundError} it has expired
  */
 export function markAsUsed(writer: DocumentWriter, attachment: string): void {
   const mark = unusedMark(writer, attachment);

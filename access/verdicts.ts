@@ -1,7 +1,6 @@
 /**
- * Judges single documents by rules, at one version.
- * Q32. Each verdict behind a reference is reached once. `some` looks its documents up from the cheaper end: among those
- *      that refer to the judged one, or among those that match.
+ * Evaluates rules for single documents, at one version. The result of a join for one id, its verdict, is cached. `some`
+ * searches from the cheaper end: among the documents that refer to the judged one, or among those that match.
  */
 
 import { liveLimits } from '../common/limits/live-queries.ts';
@@ -40,7 +39,10 @@ export function compileRule(rule: RuleFilter): RulePredicate {
 /** A document that has just been written. */
 export interface Written {
   readonly before: StoredDocument | undefined;
-  /** A22. It may differ from what the reader has. */
+  /**
+   * The outcome that is being judged. For a backdated write, it may differ from the merged document that the reader
+   * has.
+   */
   readonly after: StoredDocument;
 }
 
@@ -50,7 +52,10 @@ export const nameOf = memoized((join: Join) => textOf(join));
 const readsIn = (join: Join, collection: string): boolean =>
   join.collection === collection || joinsOf(join.filter).some((behind) => readsIn(behind, collection));
 
-/** R2. An index has a document with two creators only under the reference of one. */
+/**
+ * The filter for the documents that may refer to an id. An index lists a document with two concurrent creators only
+ * under one creator's reference (R2).
+ */
 export const mayReferTo = ({ reference, countsDoubtful }: Some, id: string): Filter =>
   countsDoubtful ? { kind: 'or', filters: [refersTo(reference, id), unsettled] } : refersTo(reference, id);
 
@@ -93,8 +98,8 @@ export class Verdicts {
   }
 
   /**
-   * Q100. Neither a verdict nor the reading of a subscriber's grants can pause. So a caller that can waits beforehand
-   * for the indexes by which they find the matches of `some`.
+   * Waits for the unfinished indexes that a rule's `some` conditions use. Evaluating a rule and reading a subscriber's
+   * memberships cannot pause, so a caller that can pause waits beforehand.
    */
   *awaitIndexes(rule: RuleFilter): Steps<void> {
     for (const join of joinsOf(rule)) {
@@ -110,7 +115,10 @@ export class Verdicts {
     for (const [name, { join }] of this.#byName) if (readsIn(join, collection)) this.#byName.delete(name);
   }
 
-  /** Q33. While `judge` runs, `some` and `none` see the written document as it was: it cannot vouch for itself. */
+  /**
+   * While `judge` runs, `some` and `none` see the written document as it was before the write. So a new membership
+   * cannot grant the right to create itself.
+   */
   afterWrite(written: Written, judge: () => void): void {
     this.forget(written.after.collection);
     this.#written = written;

@@ -1,5 +1,5 @@
 /**
- * V46. The body of a bulk response: `signature`, and then a frame for each result of a subscription.
+ * The body of a bulk response: `signature`, and then a frame for each result of a subscription.
  *
  *     | length of deflated (4 bytes, big-endian) | length of plain (4 bytes) | deflated | plain |
  *

@@ -1,2 +1,2 @@
-/** W36. Uses an idempotency key, and changes nothing. Servers trust this text (W27). */
+/** A fence: a mutation that uses up an idempotency key, and changes nothing (W36). Servers trust this text. */
 export const fenceDocument = 'mutation TidelineFence { __typename }';

@@ -1,4 +1,4 @@
-/** What a server says of the rows that a device had before a restore. docs/internals/device-restores.md */
+/** What a server says of the rows that a device had before a restore. */
 
 export interface Loss {
   /** The document as the user sees it now. Left out if it is gone. */

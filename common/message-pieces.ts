@@ -1,6 +1,6 @@
 /**
- * L86. A page sees only whole messages of a WebSocket, so a long message on a slow line looks like a dead connection.
- *      A client may ask to get long messages in pieces. Each piece begins with a mark that no JSON begins with.
+ * A page sees only complete WebSocket messages, so a long message on a slow network looks like a dead connection. A
+ * client may therefore ask for long messages in pieces. Each piece begins with a mark that no JSON begins with.
  */
 import { socketLimits } from './limits/sockets.ts';
 

@@ -1,8 +1,8 @@
 /** The names that a device and the server derive from the key of a queued operation. */
 
-/** W36. An operation whose key is fenced goes on under the key of its next generation. */
+/** The idempotency key under which an operation continues after a fence has used up its previous key (W36). */
 export const keyOfGeneration = (key: string, generation: number): string =>
   generation > 0 ? `${key}-${generation}` : key;
 
-/** V31. Followed by an operation's key, it names the transaction that the operation becomes. */
+/** This prefix and an operation's key are an alias for the operation's transaction (V31). */
 export const aliasPrefix = 'queued:';

@@ -1,4 +1,4 @@
-/** S71. How a site tells devices that it has to do with offline passes, and where they fetch one. */
+/** How a site tells devices that it issues or accepts offline passes, and where they fetch one. */
 
 /** Of an answer, and only where passes are turned on. `connection_ack` has the same text as `passes`. */
 export const passesHeader = 'Tideline-Passes';

@@ -1,6 +1,12 @@
 /**
- * L87. A tunnel carries the messages of a WebSocket in POST requests to the GraphQL endpoint. Both directions count
- *      what they have carried, so any request may be lost or repeated. See docs/internals/transports.md.
+ * A tunnel carries the messages of a WebSocket in POST requests to the GraphQL endpoint. Both directions count what
+ * they have carried, so any request may be lost or repeated.
+ *
+ * See docs/internals/formats.md, section "Tunnels".
+ *
+ * Simpler designs fall short. One event stream for each subscription would exhaust a browser's six connections, and
+ * give events no common order. Stateless polling would run each live query again, and lose the events between polls.
+ * The single connection mode of graphql-sse needs sticky sessions, and a proxy that does not buffer.
  */
 
 /** The member `tunnel` of a request's body. Routes that forward a request often drop its headers and its query. */

@@ -40,7 +40,10 @@ export const fieldKey = (type: string, name: string): string => `${type}.${name}
 export class ApiNames {
   readonly #taken: Set<string>;
   readonly #derived = new Map<string, DerivedNames>();
-  /** V81. By `ChatEdge`, `Query.chats` or `Chat.messages`: what replaces a name that a custom resolver has taken. */
+  /**
+   * The replacements of generated names that custom resolvers have taken, by names such as `ChatEdge`, `Query.chats` or
+   * `Chat.messages`.
+   */
   readonly #yielded = new Map<string, { readonly collection: string; readonly name: string }>();
 
   /** @param ofCustomResolvers the keys of the types and fields that custom resolvers add */

@@ -4,7 +4,7 @@ import type { CollectionDefinition } from './definitions.ts';
 import { type Condition, hasClaims, noRules } from './rules.ts';
 import { definedFields } from './values.ts';
 
-/** H9. The fields that may name the writer of a document: the server fills them from a claim, or a rule demands one. */
+/** The fields that may name the writer of a document: the server fills them from a claim, or a rule demands one. */
 export const authorFields = memoized((definition: CollectionDefinition): readonly Path[] => {
   const { create, update, remove } = definition.access ?? noRules;
   const conditions = [

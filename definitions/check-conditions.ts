@@ -195,7 +195,7 @@ function comparison(kind: Test, path: RulePath, field: FieldDefinition | undefin
   if (kind === 'exists' && typeof source !== 'boolean') throw new DefinitionError(`${place} must be true or false`);
   if (field?.kind === 'setOf' && kind !== 'contains' && kind !== 'exists')
     throw new DefinitionError(`${place}: a set has only contains and exists`);
-  // Q92
+  // The order of a collated text depends on the version of ICU, which must not decide who has access.
   if (field?.kind === 'string' && field.collation !== undefined && ['gt', 'gte', 'lt', 'lte'].includes(kind))
     throw new DefinitionError(`${place}: replicas may order a collated text differently: use eq, in or startsWith`);
   if (kind === 'in' && !Array.isArray(source) && !isClaim(source)) {

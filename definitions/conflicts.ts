@@ -6,7 +6,10 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { serverFieldsOf } from './server-fields.ts';
 
-/** D1. `onWrite` fields hold nobody's edit, and no user could settle them. */
+/**
+ * The fields whose concurrent values are not listed as conflicts: `onWrite` fields hold nobody's edit, and no user
+ * could settle them.
+ */
 export const ignoredInConflicts = (definition: CollectionDefinition | undefined): readonly string[] =>
   definition === undefined
     ? []
@@ -21,7 +24,7 @@ const fieldsOf = (definition: CollectionDefinition | undefined): IndexDefinition
   { kind: 'conflicts', path: conflictsPathOf(definition) },
 ];
 
-/** Q90. Every collection of users has an index of its documents with conflicts. */
+/** Each of the app's collections has an index of its documents with conflicts. */
 export const indexesOfConflicts = (collections: readonly CollectionDefinition[]): readonly IndexDefinition[] => [
   ...collections.map((definition) => ({ collection: definition.name, fields: fieldsOf(definition) })),
   { collection: otherCollections, fields: fieldsOf(undefined) },

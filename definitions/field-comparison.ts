@@ -27,7 +27,10 @@ export const ignoringCase = (filter: Comparison): Filter =>
 export const collationOf = (field: FieldDefinition | undefined): Collated | undefined =>
   field?.kind === 'string' && field.collation !== undefined ? { collation: field.collation } : undefined;
 
-/** Q91. The filter of a request. A language orders whole texts, so the parts of a text are found as it is stored. */
+/**
+ * The filter for a request's comparison. A collation orders only whole texts, so `startsWith` and `contains` test the
+ * stored text.
+ */
 export function requestedComparison(filter: Comparison, field: FieldDefinition | undefined): Filter {
   const collated = collationOf(field);
   if (collated === undefined) return fieldComparison(filter, field?.kind);
@@ -43,7 +46,7 @@ function comparisonAs(filter: Comparison, form: Form): Filter {
   return isTime(form) && /^\d/.test(filter.value) ? { ...filter, path } : filter;
 }
 
-/** The keypath by which the values of a kind sort. Q92: rules take it, so no collation decides a right. */
+/** The keypath by which the values of a kind sort. Access rules use it, so that no collation decides a right. */
 export function sortedPath(path: Path, kind: string | undefined): Path {
   const form = formOf(kind);
   return form === undefined ? path : pathAs(path, form);

@@ -20,9 +20,10 @@ const numberFields = memoized((definition: CollectionDefinition) =>
 );
 
 /**
- * Lets the definition decide whether an upsert may change a number, as a device cannot tell how it is stored. M20
- * refuses another number for a counter, so a former counter is removed, and a mapOf's former number becomes a counter.
- * @param isEarlier such a write may be older than the definition, and keeps its right to the number
+ * Lets the definition decide whether an upsert may change a number, as a device cannot tell how it is stored. An upsert
+ * of another number into a counter fails. So a stored counter that is defined as a number is removed first, and a
+ * stored number in a `mapOf` of counters becomes a counter.
+ * @param isEarlier a backdated write may be older than the definition, and keeps its right to the number
  */
 export function* countersBeforeUpsert(
   definition: CollectionDefinition,

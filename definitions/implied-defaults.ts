@@ -1,4 +1,9 @@
-/** D14. The defaults that documents read without storing them. docs/internals/defaults.md */
+/**
+ * The defaults that documents read without storing them (D14).
+ *
+ * Writing a new default into every document would take time, would miss what replicas with older definitions create
+ * later, and would leave remnants of documents that are removed concurrently.
+ */
 import { memoized } from '../common/memoized.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { type ImpliedField, objectWithImplied, stateWithImplied } from '../replica/crdt/implied.ts';
@@ -46,7 +51,7 @@ export const withImplied = (definition: CollectionDefinition | undefined, docume
   definition ? { ...document, state: stateWithImplied(document.state, impliedFieldsOf(definition)) } : document;
 
 /**
- * D17. Stores the implied objects of `json` fields before a write changes a part. They would lose their other parts.
+ * Stores the implied objects of `json` fields before a write changes a part. They would lose their other parts.
  * @param changesPart gets the keypath of a field, and its object
  */
 export function impliedBeforeWrite(
@@ -66,7 +71,7 @@ export function impliedBeforeWrite(
   });
 }
 
-/** D19. Adds the new members that an upsert gives to sets that build on their defaults. */
+/** Adds the new members that an upsert gives to sets that build on their defaults. */
 export function additionsToImplied(
   document: StoredDocument,
   fields: ValueObject,
@@ -82,7 +87,7 @@ export function additionsToImplied(
   });
 }
 
-/** D17. The fields of an upsert, without those that only repeat an implied value. */
+/** The fields of an upsert, without those that only repeat an implied value. */
 export function withoutImplied(document: StoredDocument, fields: ValueObject, above: Path = []): ValueObject {
   const stored = asStored(document);
   if (stored === document) return fields;
@@ -92,7 +97,7 @@ export function withoutImplied(document: StoredDocument, fields: ValueObject, ab
     const isSet = isImpliedSet(document.state, path);
     const isImplied = isSet || valueAt(stored.state, path) == null;
     if (isImplied && equalValues(valueAt(document.state, path), value)) continue;
-    // D19. A set that the upsert makes has only the members that it is given.
+    // A set that the upsert makes has only the members that it is given.
     left[key] = isValueObject(value) && !isSet ? withoutImplied(document, value, path) : value;
   }
   return left;

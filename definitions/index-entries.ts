@@ -1,5 +1,5 @@
 /**
- * Q17. A write may not take an indexed list, map or text beyond the limit. Merges and older data may: the index has all
+ * A write may not take an indexed list, map or text beyond the limit. Merges and older data may: the index has all
  * their entries, and the document takes writes that add none. Counting ends at the first entry too many.
  */
 

@@ -22,7 +22,7 @@ export function indexName(definition: CollectionDefinition | undefined, fields: 
   return spelled(names);
 }
 
-/** Q14. The line of a definition that declares the index which a query lacks; undefined if it lacks none. */
+/** The line of a definition that declares the index which a query lacks; undefined if it lacks none. */
 export function suggestedLine(
   definition: CollectionDefinition | undefined,
   { suggest }: QueryNote,

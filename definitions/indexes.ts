@@ -103,7 +103,7 @@ export function indexField({ path, field }: DefinedField): IndexField {
   return { kind: 'value', path: comparedPath(path, field), ...(collationOf(field) && { collator: `${icu} ${cldr}` }) };
 }
 
-/** Q12. The declared indexes, and those that unique keys, references and rules need and no declared one serves. */
+/** The declared indexes, and those that unique keys, references and rules need and no declared one serves. */
 export function indexesOf(collections: readonly CollectionDefinition[]): readonly IndexDefinition[] {
   const declared = collections.flatMap(({ name, indexes }) => indexes.map((fields) => ({ collection: name, fields })));
   // A key that ignores case, or has a collated text, compares otherwise than queries do: then each needs an index.

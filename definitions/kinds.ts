@@ -119,7 +119,8 @@ function readItems(of: FieldDefinition, items: readonly Value[], check: Check | 
 function readSet(of: FieldDefinition, given: readonly Value[] | ValueObject, check: Check | undefined): Reading {
   const members: Value[] = [];
   for (const [key, value] of isValueObject(given) ? Object.entries(given) : given.entries()) {
-    // D19. A site without the default shows the discard of a default's member, and must take its documents back.
+    // `false` marks a discarded member of the default. A site without that default shows it, and must accept its own
+    // documents back.
     if (typeof key === 'string' && value === false && memberOfKey(key) !== undefined) continue;
     const member = typeof key === 'number' ? value : value === true ? memberOfKey(key) : undefined;
     if (member === undefined) return { problem: notMember, at: [key] };

@@ -1,4 +1,8 @@
-/** D50. Lists the keypaths that a late removal has cleared. docs/internals/migrations.md */
+/**
+ * Lists the keypaths that a late removal has cleared: a removal that entered the log after `migrate` had moved the
+ * value away (D43). The members of a map often share one dot, so dots alone do not show which of them its writer had
+ * seen.
+ */
 import type { WireOperation } from '../replica/crdt/delta.ts';
 import { isEmptyHint, isHint } from '../replica/crdt/move-hints.ts';
 import type { Finding, LateRemoval } from '../replica/migration/late-removals.ts';

@@ -1,6 +1,6 @@
 /**
- * D46. A server without the function writes a part of a map, set or counter that has moved. The old field then holds
- * that part alone, so its results would replace the rest. docs/internals/migrations.md
+ * A server without `migrate` may write a member or an increment to a map, set or counter that has moved. The old field
+ * then holds that part alone, so its results must be merged into the moved value, and not replace it.
  */
 
 import { isMoved } from '../replica/crdt/backfill.ts';

@@ -1,4 +1,16 @@
-/** Calls the `migrate` of a collection, and checks what it returns. docs/internals/migrations.md */
+/**
+ * Calls the `migrate` of a collection, and checks what it returns.
+ *
+ * The goal is that a sequence of writes gives the same data with and without the migration, apart from its shape. The
+ * function is a black box, so the files `migrated-*.ts` learn what a result depends on by trial calls with fields
+ * omitted or replaced. They use these terms:
+ * - An old field is one that is `deprecated` or not declared. Any other is a new field.
+ * - A backfill stores a result with the stamp of its source (M39). A fill has no source, and is default data.
+ * - An edit is a value that somebody wrote into a field, and that no backfill has derived.
+ * - A value moves if the function computes a result from it and clears its field. It moves at its arrival if that
+ *   happens within the write that brings it.
+ * - A clearing removes a value, or sets it to a blank one: null, "", 0, false, or an empty list or map.
+ */
 import { asError } from '../common/as-error.ts';
 import { isRecord } from '../common/is-record.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
@@ -35,13 +47,13 @@ export interface Migrated {
 }
 
 /**
- * D30. Calls the function until it changes nothing more, so each of its steps may return early. Never throws.
+ * Calls the function until it changes nothing more, so each of its steps may return early. Never throws.
  * @param instead values that it gets in place of the document's
  */
 export const migrated = (definition: CollectionDefinition, document: StoredDocument, instead?: Fields): Migrated =>
   resultOf(definition, document, instead, checked);
 
-/** D54. The results for made-up values, which need not pass the checks of their fields. Never write them. */
+/** The results for made-up values, which need not pass the checks of their fields. Never write them. */
 export const migratedUnchecked = (
   definition: CollectionDefinition,
   document: StoredDocument,

@@ -1,4 +1,4 @@
-/** D42. Finds the values that a write takes away. docs/internals/migrations.md */
+/** Finds the values that a write clears, so that the clearing can follow them to where `migrate` has moved them. */
 
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { isBlank } from '../replica/values/blank.ts';
@@ -18,7 +18,10 @@ export interface Given {
   readonly isImplied?: true;
 }
 
-/** The removals, the blank values, and the replacements of maps, sets and counters. D40 has the other discards. */
+/**
+ * The removals, the blank values, and the replacements of maps, sets and counters. `renamedDiscards` handles the
+ * discards from a set that does not move.
+ */
 export function clearingsOf(definition: CollectionDefinition, given: readonly Given[]): readonly Given[] {
   const kindAt = (path: Path) => fieldBelow(rootOf(definition), path)?.kind;
   const ofValue = (path: Path, value: Value, merges: boolean): readonly Given[] => {
@@ -30,7 +33,7 @@ export function clearingsOf(definition: CollectionDefinition, given: readonly Gi
     const mayMove = isMovable(definition, path[0] ?? '') || isInMovableMember(definition, path);
     if (!mayMove && kindAt(path.slice(0, -1)) === 'setOf') return [];
     if (value !== undefined) return ofValue(path, value, kind === undefined);
-    // M18. The server puts a removal before the `set` of a counter.
+    // The server puts a removal before the `set` of a counter.
     const next = given[index + 1];
     const precedesSet = kindAt(path) === 'counter' && next?.kind === 'set' && equalValues(next.path, path);
     return kind === 'remove' && !precedesSet ? [{ path }] : [];

@@ -1,4 +1,7 @@
-/** D39. Migrates the values that have lost a conflict, so that the conflict stays. docs/internals/migrations.md */
+/**
+ * Migrates the values that have lost a conflict, so that the conflict stays. A document is skipped if a value would
+ * become a map or a counter, or the winner would be deleted, because the conflict would then disappear.
+ */
 import { valueAt } from '../replica/crdt/document.ts';
 import { nodeAt, shownType } from '../replica/crdt/node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';

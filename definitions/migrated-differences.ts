@@ -1,4 +1,4 @@
-/** D42. Compares the results of `migrate` with and without a cleared value. docs/internals/migrations.md */
+/** Compares the results of `migrate` with and without a cleared value. */
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { valueAt } from '../replica/crdt/document.ts';
@@ -37,7 +37,7 @@ export function operationsOf(
   const isMember = above === 'setOf' || (above === 'mapOf' && path.length > clearing.path.length);
   if (left === undefined && (clearing.value !== null || isMember)) return [removal];
   const set = { kind: 'set', path, value: left ?? null, as: undefined } as const;
-  // M18. A number becomes a counter only where nothing is shown.
+  // A number becomes a counter only where nothing is shown.
   return left !== undefined && fieldBelow(rootOf(definition), path)?.kind === 'counter' ? [removal, set] : [set];
 }
 

@@ -1,4 +1,4 @@
-/** Decides which results of `migrate` are written, and by which operations. docs/internals/migrations.md */
+/** Decides which results of `migrate` are written, and by which operations. */
 
 import { isEdit } from '../replica/crdt/backfill.ts';
 import { listedConflicts, valueAt } from '../replica/crdt/document.ts';
@@ -46,11 +46,11 @@ export interface BackfillOptions {
   readonly replaced?: readonly string[];
   /** @see outdatedFields */
   readonly outdated?: Fields;
-  /** D39. Whether the operations are sure to keep their backfills. As default data, they would settle conflicts. */
+  /** Whether the operations are sure to keep their backfills. As default data, they would settle conflicts. */
   readonly keepsConflicts?: boolean;
 }
 
-/** D31. Brings a stored document up to date. */
+/** Brings a stored document up to date. */
 export function backfillOf(
   definition: CollectionDefinition,
   document: StoredDocument,
@@ -68,7 +68,7 @@ export function backfillOf(
     if (some.length === 0 || outdated.has(key) || merged.has(key) || !hasUnreadEdit(document, result, key)) return some;
     const sources = clearedSourcesOf(definition, document, result, key);
     if (!sources.some((source) => source.length > 1) && !isDerived(definition, document, result, key)) return some;
-    // D46. Only a later edit of a cleared source joins the edit of its new field.
+    // If the old field was edited after the new one, both edits are kept. Otherwise the new field's edit stays alone.
     if (!sources.some((source) => isWrittenAfter(document.state.root, source, key))) return [];
     overtaken.push(key);
     // A removal would take an edit without a conflict.
@@ -99,7 +99,7 @@ export function backfillOf(
 }
 
 /**
- * D36. The backfilled fields that no longer follow from their old fields, with their present results. A replica
+ * The backfilled fields that no longer follow from their old fields, with their present results. A replica
  * or spoke without the function changes an old field alone.
  */
 export function outdatedFields(definition: CollectionDefinition, document: StoredDocument): Fields {
@@ -115,7 +115,7 @@ export function outdatedFields(definition: CollectionDefinition, document: Store
   return new Map(other.filter(([key]) => differs(anew, never, key)));
 }
 
-/** D32. Whether a result comes from old fields, and would replace what somebody has written or cleared since. */
+/** Whether a result comes from old fields, and would replace what somebody has written or cleared since. */
 function isEdited(definition: CollectionDefinition, document: StoredDocument, result: Migrated, key: string): boolean {
   return hasUnreadEdit(document, result, key) && isDerived(definition, document, result, key);
 }
@@ -150,12 +150,15 @@ function isDerived(definition: CollectionDefinition, document: StoredDocument, r
 }
 
 export interface Sequel extends Plan {
-  /** D41. These are no part of the write, and come first. */
+  /**
+   * The results for other writers' values. They keep those writers' stamps, and are written before the results of this
+   * write.
+   */
   readonly backfills?: readonly UpdateOperation[];
 }
 
 /**
- * D33. The results that follow from a write, which become a part of it.
+ * The results that follow from a write, which become a part of it.
  * @param written the keys of the fields that it names
  */
 export function sequelOf(
@@ -183,7 +186,7 @@ export function sequelOf(
     const isChanged = changed.includes(key);
     const isRemoved = written.includes(key) && valueAt(after.state, [key]) === undefined;
     const follows = isChanged || !former || differs(result, former, key);
-    // D32. Without a value, the next write would fill it again.
+    // Null is stored for a removed field that `migrate` derives. Otherwise the next write would fill it again.
     if (isRemoved && isDerived(definition, after, result, key)) operations.push(setting([key], null, false));
     else if (follows && !((before || isChanged) && isEdited(definition, after, result, key)))
       results.push(...set(key, value));
@@ -191,7 +194,7 @@ export function sequelOf(
   if (!before || !former || results.length === 0) return { operations: [...operations, ...results] };
   const overdue = [...former.fields].flatMap(([key, value]) => operationsFor(definition, before, [key], value, false));
   const leftovers = new Set(leftoversAmong({ before, after }, results, overdue));
-  // D39. Only the command migrates a conflict.
+  // Only `tideline migrate` migrates a field with a conflict.
   const conflicts = leftovers.size === 0 ? [] : listedConflicts(after.state);
   const undisputed = [...leftovers].filter(({ path }) => !conflicts.some((conflict) => overlaps(conflict.path, path)));
   return {
@@ -201,7 +204,7 @@ export function sequelOf(
 }
 
 /**
- * D34. The fields whose results depend on the old fields that a write has changed. Most functions pass over a document
+ * The fields whose results depend on the old fields that a write has changed. Most functions pass over a document
  * that has its new fields, so the function is also asked without these.
  * @returns a problem, if the function fails for the new values
  */
@@ -266,7 +269,7 @@ export function operationsFor(
     const keys = new Set([...Object.keys(stored), ...Object.keys(value)]);
     return [...keys].flatMap((key) => operationsFor(definition, document, [...path, key], value[key], isDefault));
   }
-  // M18. A number becomes a counter only where nothing is shown.
+  // A number becomes a counter only where nothing is shown.
   const isCounter = fieldBelow(rootOf(definition), path)?.kind === 'counter';
   return [...(isCounter ? [removal] : []), setting(path, value, isDefault)];
 }

@@ -1,4 +1,4 @@
-/** D38. Finds out what each result of `migrate` comes from, by calling the function with parts of the document. */
+/** Finds out what each result of `migrate` comes from, by calling the function with parts of the document. */
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { distinctDots } from '../replica/crdt/observed.ts';
@@ -24,9 +24,9 @@ import { fieldBelow, rootOf } from './values.ts';
 export interface Migration {
   readonly definition: CollectionDefinition;
   readonly document: StoredDocument;
-  /** The keys of the backfilled fields that are computed anew (D36). */
+  /** The keys of the backfilled fields that are computed anew. */
   readonly outdated: readonly string[];
-  /** The keys of the edited fields into which a later value moves (D46). */
+  /** The keys of the edited fields into which a later value moves. */
   readonly overtaken?: readonly string[];
 }
 
@@ -58,14 +58,17 @@ export function withBackfills(
   ];
 }
 
-/** D49. The new place may have the value already. Without any backfill, the removal would look like a user's. */
+/**
+ * The removal of an old field whose new field may have the value already. It is marked as a backfill, or replicas would
+ * take it for a user's removal.
+ */
 function loneRemoval({ definition, document }: Migration, path: Path): UpdateOperation {
   const mayMove = isMovable(definition, path[0] ?? '') || isInMovableMember(definition, path);
   const [input] = mayMove ? inputAt(document.state.root, path, 'removed') : [];
   return { kind: 'remove', path, backfill: input && { kind: 'move', path, source: sourceOf(input.last) } };
 }
 
-/** M18. A number becomes a counter only where nothing is shown. */
+/** A number becomes a counter only where nothing is shown. */
 function withReset(definition: CollectionDefinition, set: StampedSet): readonly UpdateOperation[] {
   const { path, backfill } = set;
   return fieldBelow(rootOf(definition), path)?.kind === 'counter' ? [{ kind: 'remove', path, backfill }, set] : [set];
@@ -82,7 +85,7 @@ function inputsOfFields(
   const results = [...changed].filter((key) => !cleared.has(key));
   const inputsByKey = new Map<string, Input[]>(results.map((key) => [key, []]));
   const whole = migrated(definition, document, without(outdated));
-  // D31. A backfill leaves alone what its write replaces, so a field that the function clears may not be changed.
+  // A backfill leaves alone what its write replaces, so a field that the function clears may not be changed.
   const isInput = (key: string) => isMovable(definition, key) || changed.has(key) || whole.fields.get(key) === null;
   const candidates = [...whole.read].filter(isInput);
   for (const [index, key] of candidates.entries()) {
@@ -145,7 +148,7 @@ function renamedMembers({ definition, document }: Migration, removed: readonly P
   return { renamed, lastByMap };
 }
 
-/** D40. Discards what the function has made of the members that a write discards in their former spelling. */
+/** Discards what the function has made of the members that a write discards in their former spelling. */
 export function renamedDiscards(
   definition: CollectionDefinition,
   before: StoredDocument,

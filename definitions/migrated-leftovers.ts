@@ -1,6 +1,6 @@
 /**
- * D41. Tells the results for a write's own values from those for the other values of its field. With the write's time
- * and sight, the latter would conflict with their originals. docs/internals/migrations.md
+ * Separates the results for a write's own values from those for other writers' values in the same field. If the latter
+ * got the write's time and context, they would conflict with their originals.
  */
 import { isLive, nodeAt, sameNode, shownType } from '../replica/crdt/node.ts';
 import { sameStamp } from '../replica/crdt/stamp.ts';

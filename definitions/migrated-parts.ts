@@ -1,6 +1,6 @@
 /**
- * D42. Merges a write to a part of a moved map, set or counter into the moved value. The function gets that
- * part alone, so its results would replace the rest. docs/internals/migrations.md
+ * Merges a write to a member or an increment of a moved map, set or counter into the moved value. `migrate` gets that
+ * part alone, so its results would otherwise replace the rest.
  */
 
 import { minus } from '../common/amounts.ts';
@@ -74,7 +74,10 @@ export class MovedParts {
     this.#clearings = unfollowed.filter(({ path }) => this.#sources.some((source) => isWithin(path, source)));
   }
 
-  /** @param results the operations that follow from the write (D33) */
+  /**
+   * Adapts a write's results so that they merge into the moved value.
+   * @param results the operations that follow from the write
+   */
   merge(results: readonly UpdateOperation[]): readonly UpdateOperation[] {
     if (this.#sources.length === 0) return results;
     const { definition, before, after } = this.#write;
@@ -172,7 +175,7 @@ export class MovedParts {
     const kept = results
       .filter(({ path }) => !unset.has(formatKeypath(path)))
       .map((one) => (one.kind === 'set' ? { ...one, value: withoutCounts(one.value, one.path, unset) } : one));
-    // M18. The removal before the `set` of a counter stays.
+    // The removal that precedes the `set` of a counter is kept.
     const merged = kept.filter((operation, index) =>
       operation.kind === 'set' ? operation.value !== null : equalValues(kept[index + 1]?.path, operation.path),
     );

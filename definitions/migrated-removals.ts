@@ -1,4 +1,11 @@
-/** D42. Takes an earlier write's removal to where `migrate` has moved the value. docs/internals/migrations.md */
+/**
+ * Applies a backdated write's removal at the place to which `migrate` has moved the value (D43).
+ *
+ * The function is called with and without the removed value, and each node in which the results differ gets the result
+ * without it, as far as the client had seen that node. If the value is unknown, the values of other fields stand in for
+ * it. If that leaves a doubt, the write is refused, so that the user can repeat the edit. A guessed value is never
+ * deleted for a written null, because a form also sends null for a field that was always empty.
+ */
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { isDerived, isEdit, isMoved } from '../replica/crdt/backfill.ts';
@@ -46,7 +53,10 @@ export interface MigratedDocument {
   readonly found: StoredDocument;
   readonly before: StoredDocument;
   readonly seen: SeenDocument;
-  /** D48. Whether an edit may be a value that has moved at its arrival, although its null is gone. */
+  /**
+   * Whether an edit may really be a value that `migrate` moved within its own write, although the null in the old field
+   * is gone.
+   */
   mayHaveArrived?(stamp: Stamp): boolean;
   /** Whether the write itself says what a node becomes. */
   isNamed(path: Path): boolean;
@@ -61,7 +71,7 @@ export class MovedRemovals {
   readonly #document: MigratedDocument;
   #clearedFields: Fields = new Map();
   readonly #doubts: Doubt[] = [];
-  /** D54. The cleared fields from which the function moves real values, although it leaves a sample. */
+  /** The cleared fields from which the function moves real values, although it leaves a sample. */
   #vacatedKeys: ReadonlySet<string> = new Set();
   /** The last of the moved entries to enter the log, in a list that is empty if there is none. */
   #lastMoved: readonly Stamp[] | undefined;
@@ -91,7 +101,7 @@ export class MovedRemovals {
     const mayHaveBackfill =
       stampsIn(before, []).some((stamp) => this.#isBackfilled(stamp)) ||
       tried.some(({ path }) => sumsOf(definition, before, path).length > 0);
-    // D33. A value that has moved at its arrival has left a blank value.
+    // A value that was moved within its own write has left a blank value in the old field.
     const mayHaveMoved = (path: Path) => mayHaveBackfill || nodeAt(before.state.root, path.slice(0, 1)) !== undefined;
     const mayTake = (path: Path) =>
       valueAt(found.state, path) != null || (mayHaveMoved(path) && !this.hadSeenEmpty(path));
@@ -110,7 +120,7 @@ export class MovedRemovals {
 
   /**
    * Refuses the write if a value in doubt is left, and the write has not given that value again.
-   * @param written with the write, and without its results (D33)
+   * @param written with the write, and without its results
    */
   checkOutcome(written: StoredDocument, after: StoredDocument): void {
     const { definition, before } = this.#document;
@@ -157,13 +167,16 @@ export class MovedRemovals {
     return this.#effects({ ...found, state }, [key], value).length > 0;
   }
 
-  /** D33. The client's own value has moved at its arrival, so no state shows it. */
+  /**
+   * Whether the client has written this keypath before. Its value was moved within that write, so no stored state shows
+   * it there.
+   */
   #hasOwnWrite(path: Path): boolean {
     const { found, seen } = this.#document;
     return stampsIn(found, path.slice(0, 1)).some(seen.isUnconfirmed);
   }
 
-  /** M42. The defaults of a new document have the dot of its creation. */
+  /** The defaults of a new document have the dot of its creation. */
   #isBackfilled(stamp: Stamp): boolean {
     const creations = this.#document.before.state.root.map?.presence ?? [];
     return isDerived(stamp) || (stamp.isDefault && !creations.some((creation) => isSameDot(creation, stamp)));
@@ -182,7 +195,7 @@ export class MovedRemovals {
     const value = valueAt(found.state, path);
     if (value != null) {
       const differences = this.#traceKnown(found, path, value);
-      // D33 writes no results for an unchanged value.
+      // A write of an unchanged value causes no results.
       if (differences.length > 0 && equalValues(value, present) && equalValues(value, clearing.value)) return [];
       if (differences.length > 0 || !isBlank(value)) return this.#noting(path, differences);
     }
@@ -202,11 +215,11 @@ export class MovedRemovals {
     const { definition, before, seen } = this.#document;
     const kind = fieldBelow(rootOf(definition), source)?.kind;
     if (differences.length === 0 || !kindsWithParts.has(kind) || this.hadSeenEmpty(source)) return differences;
-    // D38. A value that was made of several parts has the stamp of the last part alone.
+    // A value that was made of several parts has the stamp of the last part alone.
     const isJoined = (path: Path) => path.length === 1 || nodeAt(before.state.root, path)?.counter !== undefined;
     for (const difference of differences)
       this.#doubt(source, difference.path, ({ path, stamp }) => isMoved(stamp) && !seen.has(stamp) && isJoined(path));
-    // D33. The results of the client's former writes look like its edits of the new field.
+    // The results of the client's former writes look like its edits of the new field.
     const keys = source.length === 1 && this.#hasOwnWrite(source) ? differences.map(({ path }) => path[0] ?? '') : [];
     for (const key of new Set(keys)) this.#doubt(source, [key], ({ stamp }) => seen.isUnconfirmed(stamp));
     return differences;
@@ -224,7 +237,7 @@ export class MovedRemovals {
   #doubtEdits({ path, value: given, isImplied }: Given): void {
     const { definition, found, before, seen, isNamed } = this.#document;
     if (isImplied || !isBlank(valueAt(found.state, path))) return;
-    // D33. A member that has moved at its arrival has left nothing in its map.
+    // A member that was moved within its own write has left nothing in its map.
     for (const { key, value } of isInMovableMember(definition, path) ? this.#standIns(path, given) : [])
       for (const target of this.#effects(before, path, value, without([key])))
         if (!isNamed(target.path))

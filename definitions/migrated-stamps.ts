@@ -1,4 +1,7 @@
-/** D38. Chooses the entry whose stamp each value of a backfill gets. docs/internals/migrations.md */
+/**
+ * Chooses the entry whose stamp each value of a backfill gets (M39). Of several inputs, it is the one that entered the
+ * log last: whoever has seen that entry has seen the others too.
+ */
 import { type Backfill, isEdit, type Source } from '../replica/crdt/backfill.ts';
 import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import { type LiveEntry, liveEntries } from '../replica/crdt/live-entries.ts';
@@ -23,7 +26,7 @@ export interface Target {
   readonly path: Path;
   readonly value: Value;
   readonly inputs: readonly Input[];
-  /** D46. Whether the value joins an edit that the function has not read. */
+  /** Whether the value joins an edit that the function has not read. */
   readonly isOvertaken?: boolean;
   /** By the keypath of a new member: the member of another field that it comes from. */
   readonly origins: ReadonlyMap<string, Input>;

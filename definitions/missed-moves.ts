@@ -1,4 +1,9 @@
-/** D43. Finds the moved values that a logged removal has missed. docs/internals/migrations.md */
+/**
+ * D43. Finds the moved values that a logged removal has missed.
+ *
+ * Known limit: a server without the function logs the replacement of a moved set or map like an addition of members, as
+ * the old field is empty. The members that the write omits then stay in the moved value.
+ */
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { isEdit, isMoved } from '../replica/crdt/backfill.ts';
 import type { WireOperation } from '../replica/crdt/delta.ts';
@@ -87,7 +92,7 @@ export class MissedMoves {
     const mayHaveArrived = this.#mayHaveArrived;
     const mayBeMissed = (stamp: Stamp) => isMissed(stamp) || mayHaveArrived(stamp);
     const sums = this.#sumsIn(found);
-    // D38. A moved number has the stamp of its last count alone.
+    // A moved counter has only the stamp of its last increment.
     const isReset = fieldBelow(rootOf(definition), path)?.kind === 'counter';
     const isCandidate = (stamp: Stamp) => mayBeMissed(stamp) || (isReset && isMoved(stamp));
     if (sums.length === 0 && !stampsAt([]).some(isCandidate)) return nothing;
@@ -121,7 +126,7 @@ export class MissedMoves {
     return { paths, remainders, isInDoubt: leavesValue || moved.refusal !== undefined || (isReset && moved.hasDoubts) };
   }
 
-  /** Narrows a removal to what a replacement does not give again. The next backfill moves the new value (D46). */
+  /** Narrows a removal to what a replacement does not give again. The next backfill moves the new value. */
   #leftOut(present: StoredDocument, target: UpdateOperation): readonly UpdateOperation[] {
     const { path } = target;
     const { fields } = migrated(this.#definition, present, without(path.slice(0, 1)));
@@ -138,7 +143,7 @@ export class MissedMoves {
   readonly #isMissed = (stamp: Stamp): boolean =>
     (isMoved(stamp) && this.#hadSeen(stamp)) || isAmong(this.#finding.arrived, stamp);
 
-  /** D48. The keys of the edited fields to which the function may have added the cleared value. */
+  /** The keys of the edited fields to which the function may have added the cleared value. */
   #sumsIn(document: StoredDocument): readonly string[] {
     const { kind, path } = this.#operation;
     // A form's second null finds its first null, which has added nothing to a sum.
@@ -153,7 +158,7 @@ export class MissedMoves {
     return liveEntries(root, this.#operation.path).every(({ stamp }) => this.#hadSeen(stamp));
   }
 
-  /** D33. Only the client's last value has left its null. The results of its former values look like edits. */
+  /** Only the client's last value has left its null. The results of its former values look like edits. */
   readonly #mayHaveArrived = (stamp: Stamp): boolean => {
     const client = this.#removal.writer.earlier?.client;
     if (client === undefined || this.#finding.arrived.length === 0) return false;
@@ -171,7 +176,7 @@ export class MissedMoves {
     if (!isSightExact && lastWrite === 'seen') return undefined;
     let isCertain = true;
     let isVacant = false;
-    // D33. No state has a value that has moved at its arrival.
+    // No stored state has a value that was moved within its own write.
     for (const state of hasHistory && arrived.length === 0 ? this.#formerStates(versions) : []) {
       const entries = valueAt(state, path) == null ? [] : liveEntries(state.root, path);
       if (isVacant && entries.some(({ stamp }) => this.#hadSeen(stamp))) return { state, isCertain };
@@ -179,11 +184,11 @@ export class MissedMoves {
       const knowledge = isSightExact ? 'unseen' : knowledgeOf(this.#removal, state.lastStamp);
       if (knowledge === 'seen') return undefined;
       if (knowledge === 'unconfirmed') isCertain = false;
-      // S30. Only a spoke may know a later state without the transactions that led there.
+      // Only a spoke may know a later state without the transactions that led there.
       else if (spokeOf(writer.origin) === undefined) isCertain = true;
     }
     if (replaced) return { isCertain: true };
-    // H37. Only a site with history logs the removal of a missing value.
+    // Only a site with history logs the removal of a missing value.
     return { isCertain: kind === 'remove' && (observed !== undefined || !(hasHistory || wasLive)) };
   }
 

@@ -1,6 +1,6 @@
 /**
- * D54. Tells which fields `migrate` may have moved a value out of. `deprecated` says so, and for any other field a
- * call of the function with a sample does. docs/internals/migrations.md
+ * Tells which fields `migrate` may have moved a value out of. `deprecated` says so. For any other field, a call of the
+ * function with a made-up value shows it.
  */
 import { memoized } from '../common/memoized.ts';
 import { MapNode } from '../replica/crdt/map-node.ts';

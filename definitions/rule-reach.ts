@@ -87,7 +87,7 @@ export const collectionsBehind = (definition: CollectionDefinition): ReadonlySet
     ),
   );
 
-/** V32. The collections in which any rule looks for documents with `some` or `none`. */
+/** The collections in which any rule looks for documents with `some` or `none`. */
 export const soughtCollections = memoized((collections: readonly CollectionDefinition[]): ReadonlySet<string> => {
   const conditions = collections.flatMap(conditionsIn);
   return new Set(conditions.flatMap((condition) => (condition.kind === 'some' ? condition.collection : [])));
@@ -104,7 +104,7 @@ export function testedPaths({ collections, otherRules }: DefinedCollections, nam
 }
 
 /**
- * O35. By collection: the stored fields that read rules test behind `is`, except lists of members.
+ * By collection: the stored fields that read rules test behind `is`, except lists of members.
  * @param applies chooses the rules by their users
  */
 export function testedInParents(
@@ -180,7 +180,7 @@ export function demands(condition: Condition | undefined, isPart: (part: Conditi
 }
 
 /**
- * Q36. The declared indexes, and those of the rules: one for each reference that a search follows, one for each field
+ * The declared indexes, and those of the rules: one for each reference that a search follows, one for each field
  * in which a read rule looks for a claim, and one of the unsettled documents wherever an index serves a rule (R1, R2).
  */
 export function withIndexesOfRules(

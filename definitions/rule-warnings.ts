@@ -51,7 +51,10 @@ function syncedSecrets({ collections, ownSchema, api }: Definitions): readonly s
   );
 }
 
-/** S17. A rule at a spoke finds only its documents: `is` and `some` then allow nothing, and `none` anything. */
+/**
+ * Warns of rules that read a collection which a spoke does not get: there, `is` and `some` allow nothing, and `none`
+ * allows anything.
+ */
 function unsharedTargets({ collections, spokes }: Definitions): readonly string[] {
   return [...(spokes ?? [])].flatMap(([kind, scope]) => {
     const shared = scope.map(({ collection }) => collection);
@@ -73,7 +76,7 @@ function warningsOf(rules: Ruled): readonly string[] {
   return [...new Set(warnings)];
 }
 
-/** Null is a value (L6), and the typed API takes a member out of a map by writing null or false. */
+/** Null is a value, and the typed API takes a member out of a map by writing null or false. */
 function keptMember({ path, fieldKind }: Comparison): string | undefined {
   if (!(path.at(-1) instanceof ClaimReference)) return undefined;
   const [values, remedy] =

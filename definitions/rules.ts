@@ -89,7 +89,7 @@ export interface AccessRules {
   readonly create: readonly Rule[];
   readonly update: readonly UpdateRule[];
   readonly remove: readonly Rule[];
-  /** Who reads the versions of a document, among its readers. Missing if the definition names nobody (H11). */
+  /** Who reads the versions of a document, among its readers. Missing if the definition names nobody. */
   readonly history?: readonly Rule[];
 }
 

@@ -1,4 +1,4 @@
-/** S32. The linked sites that run a sink or a schedule. They usually share one file of definitions. */
+/** The linked sites that run a sink or a schedule. They usually share one file of definitions. */
 import { DefinitionError } from '../common/errors.ts';
 
 const choices = ['hub', 'spokes', 'everywhere'] as const;

@@ -42,7 +42,10 @@ export function checkSearch(
 
 const isAmong = (path: Path, paths: readonly Path[]): boolean => paths.map(formatKeypath).includes(formatKeypath(path));
 
-/** Q65. Another version of Node may split a text otherwise, so the index names the versions of its tables. */
+/**
+ * Another version of Node may split a text differently. The index's name has the versions of its tables, so a change
+ * rebuilds it.
+ */
 const version = `${wordsVersion}, ICU ${process.versions.icu}, Unicode ${process.versions.unicode}`;
 
 /** The text index of a collection, if it has one. */

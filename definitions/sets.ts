@@ -10,7 +10,7 @@ import { equalValues, isValueObject, type ValueObject } from '../replica/values/
 import { memberAt } from './required.ts';
 
 /**
- * D24. A list that is stored in the place of a set becomes one with the first change of a member.
+ * A list that is stored in the place of a set becomes one with the first change of a member.
  * @param sets the keypaths of the document's sets
  */
 export function withListsAsSets(
@@ -27,7 +27,7 @@ export function withListsAsSets(
 }
 
 /**
- * D25. An upsert replaces the members of a set that its writer sees, although it merges other maps.
+ * An upsert replaces the members of a set that its writer sees, although it merges other maps.
  * @returns the keypaths of the members that the document has, and the upsert's sets lack
  */
 export function membersLeftOut(

@@ -1,4 +1,8 @@
-/** D45. Finds the new fields that have missed a later edit of their old field. docs/internals/migrations.md */
+/**
+ * Finds the new fields that have missed a later edit of their old field, because a server without `migrate` accepted
+ * it. A stale value may look like a user's edit. It is repaired only if it came from a backfill, or equals the result
+ * for a previous value in the history. Otherwise the command warns.
+ */
 import { migrationLimits } from '../common/limits/migrations.ts';
 import type { DocumentState } from '../replica/crdt/document-node.ts';
 import { nodeAt, sameNode } from '../replica/crdt/node.ts';
@@ -47,7 +51,7 @@ export function staleResults(
   return stale;
 }
 
-/** D34. What a write of an old field's value would give the new fields. */
+/** What a write of an old field's value would give the new fields. */
 function resultsOf(definition: CollectionDefinition, document: StoredDocument, source: string): Fields {
   const before = { ...document, state: withoutFields(document.state, [[source]]) };
   const results = derivedAgain(definition, before, document, [source]);

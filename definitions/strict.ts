@@ -1,4 +1,4 @@
-/** D7. A collection with `strict` refuses values for fields that its definition lacks. */
+/** A collection with `strict` refuses values for fields that its definition lacks. */
 import { BadUserInputError } from '../common/errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';

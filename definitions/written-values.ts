@@ -25,7 +25,7 @@ export function checkFields(fields: FieldDefinitions, values: ValueObject, argum
   return stored;
 }
 
-/** D35. Like checkValue, but a value that does not fit stays as it is: `migrate` may convert it. */
+/** Like checkValue, but a value that does not fit stays as it is: `migrate` may convert it. */
 export function storedIfFitting(field: FieldDefinition | undefined, value: Value): Value {
   const read = field && readAs(field, value);
   return read && 'value' in read ? read.value : value;

@@ -43,7 +43,10 @@ export interface ReadRule {
   restrict(reader: DocumentReader, filter: Filter | undefined): Steps<Filter | undefined>;
 }
 
-/** Q43. What journaled writes and evictions do behind the references counts as if it had always been so. */
+/**
+ * A timeline in which journaled writes and evictions, which have no log position, count as if they had always been in
+ * effect.
+ */
 export interface LoggedTimeline extends Timeline {
   /** A digest of what they do; undefined if they turn no condition. */
   readonly unlogged: string | undefined;
@@ -51,7 +54,7 @@ export interface LoggedTimeline extends Timeline {
 
 /** For a caller that has all documents of a new copy at one version: the tokens that `changes` would give its pages. */
 export interface FirstPages {
-  /** L50. */
+  /** The log position of the last transaction that wrote to a document, by which `changes` orders it. */
   positionOf(document: StoredDocument): Position;
   /** For a client that has the documents up to this one. */
   upTo(place: { readonly position: Position; readonly id: string }): string;

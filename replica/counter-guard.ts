@@ -1,4 +1,4 @@
-/** C52. How a server keeps the minimums of its counters in every transaction that its replica commits. */
+/** How a server keeps the minimums of its counters in every transaction that its replica commits. */
 import type { DocumentName, Minimum, WireOperation } from './crdt/delta.ts';
 import type { Steps } from './environment/turns.ts';
 import type { DocumentChange, DocumentWriter } from './transaction.ts';

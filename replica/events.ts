@@ -1,4 +1,4 @@
-/** The events that a site stores for its sinks, and how far each sink has got. docs/internals/events.md. */
+/** The events that a site stores for its sinks, and how far each sink has got. */
 import type { DocumentName } from './crdt/delta.ts';
 import type { Stamp } from './crdt/stamp.ts';
 import type { StoredDocument } from './query/stored-document.ts';
@@ -123,7 +123,7 @@ export interface Events {
   cursorAt(sink: string, milliseconds: number): EventCursor | undefined;
   /** A document as the newest event left it, so without the writes that are only in the journal. */
   document(name: DocumentName): StoredDocument | undefined;
-  /** O36. Since when a sink stores the changes of a collection: from its start, from a transaction on, or not yet. */
+  /** Since when a sink stores the changes of a collection: from its start, from a transaction on, or not yet. */
   selectedSince(sink: string, collection: string): Stamp | 'always' | 'never';
   consumer(sink: string): EventConsumer;
   /**

@@ -1,4 +1,7 @@
-/** Makes a site forget the bytes of what has left its state. docs/internals/forgetting.md. */
+/**
+ * Makes a site delete the bytes of erased documents from its disks, its log and its snapshots (X28). Out of reach are
+ * their ids, earlier backups, Redis's own files, the memory of processes, and blocks that the file system has freed.
+ */
 
 export interface Forgetting {
   /**
@@ -31,5 +34,5 @@ export interface ForgettingReplica {
   readonly problem: string | undefined;
 }
 
-/** X30. The name under which a restore writes to a backup's store. No replica of that name has to forget. */
+/** The name under which a restore writes to a backup's store. No replica of that name has to forget. */
 export const restorerName = 'tideline-restore';

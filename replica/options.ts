@@ -74,16 +74,16 @@ export interface ReplicaOptions {
   readonly log: Log;
   /** Undefined if the log stores document states itself. */
   readonly snapshots: Snapshots | undefined;
-  /** N1. Takes the chunks of snapshots, in place of `snapshots`. */
+  /** If set, the chunks of snapshots go to this bucket, and not to `snapshots`. */
   readonly snapshotBucket?: Bucket | undefined;
-  /** N4. The bucket that the snapshots move out of: into `snapshotBucket`, or without one into `snapshots`. */
+  /** The bucket that the snapshots move out of: into `snapshotBucket`, or without one into `snapshots`. */
   readonly formerSnapshotBucket?: Bucket | undefined;
   readonly gossip: Gossip;
   /** Undefined without a disk. */
   readonly journal: Journal | undefined;
   /** The documents at rest: on a disk, or in memory. */
   readonly tables: Tables;
-  /** P101. Tried before the site's snapshot, by a start without a usable checkpoint. */
+  /** A copy of another replica's store, which a start without a usable checkpoint tries before the site's snapshot. */
   readonly seed?: Seed | undefined;
   /** What documents may take in memory that did not change since they were written to the table. */
   readonly recentDocumentBytes: number;
@@ -101,9 +101,9 @@ export interface ReplicaOptions {
   readonly writeObserver?: WriteObserver | undefined;
   /** D43. Gets the removals that may have missed a moved value. */
   readonly lateRemovals?: LateRemovals | undefined;
-  /** X5. By default, no document depends on another. */
+  /** Finds the documents with which a document is erased (X5). By default, no document depends on another. */
   readonly ownersOf?: OwnersOf;
-  /** C52. Is called for each commit. By default, no counter has a minimum. */
+  /** Makes the guard of counters' minimums for each commit. By default, no counter has a minimum. */
   readonly newCounterGuard?: (() => CounterGuard) | undefined;
   /** D14. What readers see in fields without a value; nothing by default. */
   readonly implied?: ImpliedValues;

@@ -42,7 +42,7 @@ export interface OpenLiveQuery<Change = ResultChange> extends Disposable {
    * @param isVisible stands in the place of the definition's `visible`, for the reasons why documents left
    */
   since(missed: LiveEvent<Change>, isVisible?: Predicate): LiveEvent<Change> | undefined;
-  /** L71. Call it before you open the query again with other lists of ids: the new one then begins with this result. */
+  /** Call it before you open the query again with other lists of ids: the new one then begins with this result. */
   preferAsBase(): void;
 }
 
@@ -104,7 +104,7 @@ export interface IdempotencyKey {
   readonly otherKey?: string;
   /** 8 hex digits: a hash of the request. */
   readonly fingerprint: string;
-  /** W30. An `idempotencyStamp` from before the first attempt, which may have arrived. */
+  /** An `idempotencyStamp` from before the first attempt, which may have arrived. */
   readonly since?: number | undefined;
 }
 
@@ -143,7 +143,7 @@ export interface KeyListener {
 export interface ShownKeys {
   /** Undefined if no such transaction has the key. */
   fingerprintOf(key: string): string | undefined;
-  /** W30. Whether no key is forgotten that was used after a stamp was taken. */
+  /** Whether the replica still knows every idempotency key that was used after this stamp was taken. */
   reachBackTo(stamp: number): boolean;
   /** @param client see `EarlierWrite.client` */
   watch(client: string, listener: KeyListener): Disposable;
@@ -174,7 +174,7 @@ export interface Replica {
   readonly keys: ShownKeys;
   /** Rises whenever a staged transaction is taken back. */
   readonly withdrawnCount: number;
-  /** W30. Names this moment for `IdempotencyKey.since`. @throws {StoreUnavailableError} before it is ready */
+  /** A stamp of this moment, for `IdempotencyKey.since`. @throws {StoreUnavailableError} before the replica is ready */
   readonly idempotencyStamp: number;
   /** Opens a read view of the present durable version. @throws {StoreUnavailableError} before it is ready */
   read(): View;
@@ -211,7 +211,7 @@ export interface Replica {
   /** The names of an author's newest writes, `origin:number`, as far as they are in the range. */
   writesBy(author: string | undefined, range: WriteRange): readonly string[];
 
-  /** S13. False while a spoke puts a large refresh in place. `waitFor` then waits with any token. */
+  /** False while a spoke installs a large refresh in parts. `waitFor` then waits with any token. */
   readonly isWhole: boolean;
 
   /**
@@ -227,7 +227,7 @@ export interface Replica {
   /** Applies all that the site's log has now. @throws {LogUnavailableError} @throws {StoreUnavailableError} */
   catchUp(): Promise<void>;
 
-  /** V39. As `waitFor`, but a spoke takes a token of another site for unreachable unless its hub vouches for it. */
+  /** Like `waitFor`, but a spoke takes a token of another site for unreachable unless its hub confirms it (V39). */
   verifyToken(token: string, maximumMilliseconds: number): Promise<void>;
 
   /**
@@ -246,11 +246,14 @@ export interface Replica {
 
   /** Tell of changes that may concern a filter, in the same turn as live queries. */
   readonly watches: Pick<Watches, 'add' | 'delete' | 'reader'>;
-  /** L5. The states by whose visibility a live query tells why documents have left it. @param token of that event */
+  /**
+   * The document states whose visibility decides which reason a live query gives for a removal.
+   * @param token the token of that event
+   */
   statesBehindReasons(collection: string, ids: readonly string[], token: string): readonly StoredDocument[];
 
   /**
-   * L36. The changes of a collection since the version of a token; undefined if the replica cannot tell (L37).
+   * L36. The changes of a collection since the version of a token; undefined if the replica cannot tell.
    * @param most how many writes the caller will look at
    */
   changesSince(collection: string, token: string, most?: number): readonly DocumentChange[] | undefined;
@@ -308,7 +311,7 @@ export interface Replica {
   close(): Promise<void>;
 }
 
-/** S65. The tokens of linked sites, for a reader who can go on without their writes. */
+/** The tokens of linked sites, for a reader who can go on without their writes. */
 export interface OtherSites {
   /** Whether a token is of a linked site. The other methods take only such tokens. */
   gave(token: Token): boolean;

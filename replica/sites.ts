@@ -1,4 +1,8 @@
-/** Linked sites: one hub, and spokes that each hold a part of its documents. docs/internals/linked-sites.md. */
+/**
+ * Linked sites: one hub, and spokes that each hold a part of its documents, their scope. A spoke keeps its writes in a
+ * backlog until the hub confirms them, and gets the hub's states as refreshes. Its cursor names the hub's state that it
+ * has, and its end of the connection is the bridge. See docs/internals/invariants.md, "Linked sites".
+ */
 
 import type { DocumentName } from './crdt/delta.ts';
 import type { Head } from './crdt/version.ts';
@@ -34,11 +38,14 @@ export interface SharedCollection {
   readonly shadows?: Shadows;
 }
 
-/** S41. Stands for the documents of another collection that match a filter, but are outside the scope. */
+/**
+ * Shadows are reduced copies that a spoke gets in place of the documents of another collection which match a filter,
+ * but are outside its scope.
+ */
 export interface Shadows {
   readonly collection: string;
   readonly filter: Filter;
-  /** D16. What shadows depend on besides their documents. If it changes, the spoke compares them all. */
+  /** What shadows depend on besides their documents. If it changes, the spoke compares them all. */
   readonly basis?: string;
   /** Those of a document's shadow, which has its id. Without any, the document has no shadow. */
   fieldsOf(document: StoredDocument): readonly (readonly [string, Value])[];
@@ -85,13 +92,13 @@ export interface SpokeStatus {
 
 /** The collections that any kind of spoke may write, whether or not such a spoke is connected. */
 export interface HubCollections {
-  /** S33. By collection, the keypaths that the filters of scopes test. None is within another. */
+  /** By collection, the keypaths that the filters of scopes test. None is within another. */
   readonly testedPaths: ReadonlyMap<string, readonly Path[]>;
   /** S60. The same for all collections that any kind of spoke reads. A collection without a filter has no keypaths. */
   readonly sharedPaths: ReadonlyMap<string, readonly Path[]>;
-  /** S35. The collections whose removals have consequences for other documents. */
+  /** The collections whose removals have consequences for other documents. */
   readonly withDependents: ReadonlySet<string>;
-  /** H31. Tells the hub's own writes after a version from people's. */
+  /** Tells which writes after a version came from the hub's sinks and migrations, and not from people. */
   serverWritesSince?(version: DocumentVersion): ServerWrites;
 }
 
@@ -120,16 +127,19 @@ export interface HubStatus {
   readonly shared: readonly string[];
   /** The state of the hub that the spoke shows; undefined before the first refresh. */
   readonly cursor: Head | undefined;
-  /** False before the first refresh, and while a large one is put in place (S13). */
+  /** False before the first refresh, and while a large one is installed in parts. */
   readonly isWhole: boolean;
-  /** S10. The last one, and the documents that differed although neither site had written to them: a fault. */
+  /**
+   * The last comparison (S10), and how many documents differed although neither site had written to them, which means a
+   * fault.
+   */
   readonly comparison: { readonly atMilliseconds: number; readonly differences: number } | undefined;
   /** From the oldest transaction on that the hub has not confirmed. */
   readonly backlog: { readonly transactions: number; readonly bytes: number };
 }
 
 export interface BridgeOptions {
-  /** S16. Whether documents that the site had before their collection was shared go to the hub. */
+  /** Whether documents that the site had before their collection was shared go to the hub. */
   readonly adopts?: boolean | undefined;
 }
 
@@ -153,7 +163,7 @@ export interface Hub {
   filterOf(collection: string): Filter | undefined;
   /** The age of the oldest transaction that the hub has not confirmed; 0 if there is none. */
   backlogAgeMilliseconds(): number;
-  /** S2. Syncs over a connection to the hub until that ends. */
+  /** Syncs over a connection to the hub until that ends. */
   bridge(socket: SiteSocket, options?: BridgeOptions): Bridge;
   /** S15. Lets the link go on, although the hub has lost writes. It holds until the next refresh, or for an hour. */
   acceptLoss(): Promise<void>;

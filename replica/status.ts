@@ -39,7 +39,9 @@ export interface StatusChanges {
 export interface SnapshotStatus {
   /** The address of its bucket; undefined if it is in Redis. */
   readonly store: string | undefined;
-  /** It has all transactions up to here: in a bucket, also those that came while it was written (N3). */
+  /**
+   * The snapshot has all transactions up to here. In a bucket, that includes those that came while it was written (N3).
+   */
   readonly position: Position;
   readonly bytes: number;
   readonly writtenBytes: number;
@@ -57,7 +59,7 @@ export interface ReplicaStatus {
   /** Why the data folder takes no state. A replica on Redis serves and runs jobs all the same. */
   readonly diskProblem?: string | undefined;
   readonly storage: 'EMBEDDED' | 'REDIS';
-  /** P82. The format in which the site is written. */
+  /** The format in which the site is written. */
   readonly format: number;
   readonly startedAtMilliseconds: number;
   readonly clockMilliseconds: number;

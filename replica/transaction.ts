@@ -21,7 +21,10 @@ import type { ReplacedValue } from './values/value-digests.ts';
 /** Whether definitions declare a counter at a path: a number written there becomes a counter if nothing is shown. */
 export type CounterPaths = (path: Path) => boolean;
 
-/** W1, W2. Says that the writes of a transaction were made earlier, by a client that had not seen all that is here. */
+/**
+ * Describes a backdated transaction: its client made the writes earlier, and had not seen all that the replica has
+ * (W1).
+ */
 export interface EarlierWrite {
   /** What the client had seen. Undefined: all that was written up to `writtenAt`. */
   readonly basedOn: Token | undefined;
@@ -33,9 +36,12 @@ export interface EarlierWrite {
   readonly wasInContact?: boolean | undefined;
   /** By collection, a space and id: the documents that the client had last seen under a token of their own. */
   readonly shown?: ReadonlyMap<string, Token> | undefined;
-  /** W96. The values that a device showed where the write replaces them. */
+  /** The values that a device showed where the write replaces them. */
   readonly replaced?: ReplacedValues | undefined;
-  /** A24. What its user had seen and written elsewhere. Undefined: all that was written up to `writtenAt`. */
+  /**
+   * The further tokens and clients whose writes the user had seen, for the dependents of a removal. Undefined: all that
+   * was written up to `writtenAt`.
+   */
   readonly seen?: { readonly tokens: readonly Token[]; readonly clients: readonly string[] } | undefined;
   /** Whole milliseconds since 1970. Undefined, or in the future: now. */
   readonly writtenAt: number | undefined;
@@ -43,13 +49,13 @@ export interface EarlierWrite {
   readonly client: string | undefined;
   /** Whether `client` stands for all devices of a subject. The write then covers none that has a later time. */
   readonly isDefaultClient: boolean;
-  /** S63. An integer that rises from each write of a named client to its next. No site's clock has a say in it. */
+  /** An integer that rises from each write of a named client to its next. No site's clock has a say in it. */
   readonly order?: number | undefined;
-  /** S64. At a hub or a spoke, the client's earlier writes may still be at another site. */
+  /** At a hub or a spoke, the client's earlier writes may still be at another site. */
   readonly isAtLinkedSite?: boolean | undefined;
-  /** X49. Learns of each document that a run looks up by its id, also of a missing one. */
+  /** Learns of each document that a run looks up by its id, also of a missing one. */
   readonly onRead?: (collection: string, id: string) => void;
-  /** X51. Learns of each erased document whose values the write has. */
+  /** Learns of each erased document whose values the write has. */
   readonly onErased?: (name: DocumentName) => void;
 }
 
@@ -69,12 +75,12 @@ export interface SeenDocument {
   state(): DocumentState | undefined;
   /** Whether the client is known to have got an entry from the server. */
   hasReceived?(stamp: Stamp): boolean;
-  /** D48. Whether `migrate` has moved a value out of a top-level field, in any document of the collection. */
+  /** Whether `migrate` has moved a value out of a top-level field, in any document of the collection. */
   isVacated?(key: string): boolean;
 }
 
 /**
- * V28, V32. Whether a client's token shows a document that another client has removed since.
+ * Whether a client's token shows a document that another client has removed since.
  * - `possible`: the token lacks a removal, of which no history tells more.
  * - `unknown`: the site has forgotten the removals that followed the token.
  */
@@ -84,9 +90,12 @@ export type MissedRemoval = 'missed' | 'possible' | 'unknown' | 'none';
 export interface MissedRemovals {
   /** Whether the document was erased before the client heard of that. */
   hasMissedErasure(name: DocumentName): boolean;
-  /** X51. Whether the document is erased, or will be with an owner. */
+  /** Whether the document is erased, or will be with an owner. */
   isErased(name: DocumentName): boolean;
-  /** X51. Comes before a write is judged. @see EarlierWrite.onErased */
+  /**
+   * Reports a write to an erased document. Call it before the write is judged.
+   * @see EarlierWrite.onErased
+   */
   noteWrite(name: DocumentName, write: 'edit' | 'upsert'): void;
   missedRemovalOf(name: DocumentName, subject: string | undefined): MissedRemoval;
   /** The document as its last removal found it. Undefined if there was none, or if no history reaches back. */
@@ -94,16 +103,16 @@ export interface MissedRemovals {
   /** Like `removedDocument`, but it may have only these top-level fields, which the replica remembers for longer. */
   removedFields(name: DocumentName, fields: readonly string[]): StoredDocument | undefined;
   seenOf(document: StoredDocument): SeenDocument;
-  /** S64. Whether a missing document may exist at a linked site, as this one knows of no removal. */
+  /** Whether a missing document may exist at a linked site, as this one knows of no removal. */
   mayBeElsewhere(name: DocumentName): boolean;
-  /** S64. Whether the client last saw the document under a token of another linked site. */
+  /** Whether the client last saw the document under a token of another linked site. */
   wasShownElsewhere(name: DocumentName): boolean;
 }
 
 export interface RemoveOptions {
   /** R1. Whatever stays is a remnant, even if the client had not seen the creation of the document. */
   readonly endsCreation?: boolean;
-  /** V33. In a site with history, the removal of a missing document is written too, so that an undo finds it. */
+  /** In a site with history, the removal of a missing document is written too, so that an undo finds it. */
   readonly evenIfMissing?: boolean;
 }
 
@@ -133,16 +142,16 @@ export interface DocumentWriter extends DocumentReader {
   /** Undefined for an ordinary transaction. */
   readonly sight?: MissedRemovals | undefined;
   /**
-   * W4. Makes ordinary writes, even in a transaction that was made earlier: they cover all that is here, and get
-   * `time`. Writes to system collections always do.
+   * Makes ordinary writes, even in a backdated transaction (W4): they replace all current values, and get `time`.
+   * Writes to system collections always do.
    */
   asOfNow<Result>(write: () => Result): Result;
   /**
-   * W4. The document as it would be if each write of this run had covered all that is here. Undefined if that is what
+   * The document as it would be if each write of this run had won all its conflicts (W4). Undefined if that is what
    * `get` returns, or if nothing would be left.
    */
   asIfWon(collection: string, id: string): StoredDocument | undefined;
-  /** A24. Whether a dependent of a removed document has a write at these paths that the client had not seen. */
+  /** Whether a dependent of a removed document has a write at these paths that the client had not seen. */
   hasUnseen(collection: string, id: string, paths: readonly Path[]): boolean;
   /** Takes back the upserts, updates and removals that `write` has made if it throws. Its conditions stay. */
   atomically<Result>(write: () => Result): Result;
@@ -157,7 +166,7 @@ export interface DocumentWriter extends DocumentReader {
    * without its own writes: absent, or unchanged. Otherwise the requests run again over the newer state, and what they
    * throw then reaches the caller. A replica that is cut off refuses the transaction.
    *
-   * Call it before you read the document, with `stored`: such transactions then go to the log together (C10).
+   * Call it before you read the document, with `stored`: such transactions then go to the log together.
    */
   require(collection: string, id: string): void;
   /**
@@ -166,7 +175,7 @@ export interface DocumentWriter extends DocumentReader {
    */
   requireUnchanged(collection: string, id: string, token: Token): void;
   /**
-   * S23. Whether this site may give a document its values at these paths, if the hub appoints no decider for them. A
+   * Whether this site may give a document its values at these paths, if the hub appoints no decider for them. A
    * spoke may in a shared collection only if its filter fixes one of them.
    */
   decides(document: StoredDocument, paths: readonly Path[]): boolean;
@@ -194,11 +203,12 @@ export interface DocumentWriter extends DocumentReader {
     isCounter: CounterPaths,
   ): StoredDocument;
   /**
-   * W3. In a transaction that was made earlier, what the client had not seen stays.
-   * @returns false if the document does not exist @throws {TransactionConflictError} this transaction has upserted it
+   * Removes a document. In a backdated transaction, the values that the client had not seen stay.
+   * @returns false if the document does not exist
+   * @throws {TransactionConflictError} this transaction has upserted it
    */
   remove(collection: string, id: string, options?: RemoveOptions): boolean;
-  /** S50. Merges an operation that another site has judged. The document need not exist. */
+  /** Merges an operation that another site has judged. The document need not exist. */
   redo(collection: string, id: string, intent: Intent): void;
   /**
    * Makes this run an undo, as of now. It may have no other writes.

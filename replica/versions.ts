@@ -1,4 +1,4 @@
-/** The history of documents, as a site with the option `history` keeps it. docs/internals/history.md. */
+/** The history of documents, as a site with the option `history` keeps it. */
 import type { DocumentName, WireOperation } from './crdt/delta.ts';
 import type { DocumentNode, DocumentState } from './crdt/document-node.ts';
 import type { Writer } from './crdt/version.ts';
@@ -8,7 +8,7 @@ import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
 import { dayMilliseconds } from './values/time-zones.ts';
 
-/** H1. The history is a sink of this name, which definitions cannot give. */
+/** The history is a sink of this name, which definitions cannot give. */
 export const historySink = '__history';
 
 export const historySelection = ({
@@ -25,7 +25,10 @@ export const historySelection = ({
 /** H35. The author of the transactions that complete removals. Any other author is a hash. */
 export const completionAuthor = '0000000000000001';
 
-/** H21. An undo that has no value to restore removes nothing at this key, which no version or event lists. */
+/**
+ * An undo that has no value to restore logs an empty removal at this key, so that the history records it. No version or
+ * event lists the key.
+ */
 export const emptyUndoKey = '__undo';
 
 export type Removal = Extract<WireOperation, { kind: 'remove' }>;
@@ -33,7 +36,7 @@ export type Removal = Extract<WireOperation, { kind: 'remove' }>;
 /** H35. What a transaction had seen, and its removals in one document. Those of an undo are left out. */
 export interface VersionSight {
   readonly writer: Writer;
-  /** H37. `replaced` has the dots that a client had seen, and that were gone when its removal arrived. */
+  /** `replaced` has the dots that a client had seen, and that were gone when its removal arrived. */
   readonly removals: readonly (Removal & { readonly replaced?: Removal['observed'] })[];
 }
 
@@ -70,7 +73,7 @@ export interface DocumentVersion extends DocumentName {
   stateAfter(): DocumentState | undefined;
   /** The document that readers get for such a state. */
   documentOf(state: DocumentState | undefined): StoredDocument | undefined;
-  /** H36. The document was gone before and after. Only undos read such a version. */
+  /** True for the removal of a document that was already gone. Only undos read such a version. */
   readonly isIdle: boolean;
   /** Whether one of its removals has left entries that the writer had not seen. */
   readonly isOutlived: boolean;
@@ -105,7 +108,7 @@ export interface Versions {
   undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** H35. Whether a later version of the same document is a completion. */
   hasCompletionAfter(version: DocumentVersion): boolean;
-  /** H47. Oldest first: the later versions of the same document that are completions. */
+  /** Oldest first: the later versions of the same document that are completions. */
   completionsAfter(version: DocumentVersion): Iterable<DocumentVersion>;
   /** Oldest first: the versions of undos, and those with `isOutlived`. @param number not within an undo */
   undosAndOutlivedAfter(number: number): Iterable<DocumentVersion>;
@@ -136,8 +139,8 @@ export interface ServerWrites {
   isStamp(path: Path): boolean;
   /** Whether the server gives a keypath its value, at the creation or at each write. */
   isSetByServer(path: Path): boolean;
-  /** H40. Whether the handler of a sink has made a later version. */
+  /** Whether the handler of a sink has made a later version. */
   isOfSink(version: DocumentVersion): boolean;
-  /** H42. The stored tree of a document, as today's `migrate` would leave it. */
+  /** The stored tree of a document, as today's `migrate` would leave it. */
   migrated(document: StoredDocument | undefined): DocumentNode | undefined;
 }

@@ -16,19 +16,22 @@ export interface WrittenDocuments {
   /** Another object once the state has been replaced. Positions count within one. */
   readonly history: object;
   readonly head: Position;
-  /** Undefined unless the writes after one position are all that the token's holder lacks (L37). */
+  /**
+   * The log position of a token, or undefined unless the writes after that position are all that the token's holder
+   * lacks.
+   */
   positionOf(token: string): Position | undefined;
   /** Undefined while readers see anything else than the log. */
   firstPages(collection: string): FirstPages | undefined;
   /** Recent history has whole former documents after this position. */
   recentStart(collection: string): Position;
-  /** Q42. The history of the fields that rules read begins after this position. */
+  /** The history of the fields that rules read begins after this position. */
   earliestStart(collection: string): Position;
   /** The next writes of recent history, as whole transactions. @param since not before `recentStart` */
   recentWrites(collection: string, since: Position, wanted: number): readonly Write[];
-  /** Q42. The writes that changed what rules read, with only these fields. Undefined if they are not known. */
+  /** The writes that changed what rules read, with only these fields. Undefined if they are not known. */
   earlierWrites(collection: string, since: Position, upTo: Position): Steps<readonly Write[] | undefined>;
-  /** L50. The documents last written between two positions, without former versions. Undefined above `most`. */
+  /** The documents last written between two positions, without former versions. Undefined above `most`. */
   lastWrites(collection: string, since: Position, upTo: Position, most: number): Steps<readonly Write[] | undefined>;
   /** A document as the log has it. */
   logged(collection: string, id: string): StoredDocument | undefined;

@@ -14,13 +14,13 @@ import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { Warnings } from './warnings.ts';
 
-/** L80. The memory that is left for subscriptions. */
+/** The memory that is left for subscriptions. */
 export interface SubscriptionRoom {
   /** Undefined while there is room for more. */
   readonly refusal: Error | undefined;
 }
 
-/** V80. Makes a text readable only for a request with the same idempotency key. Equal texts stay equal. */
+/** Makes a text readable only for a request with the same idempotency key. Equal texts stay equal. */
 export interface ResultSeal {
   seal(text: string): string;
   /** Undefined if this key has not sealed the text. */
@@ -42,30 +42,32 @@ export interface Context {
   /** Set in mutations only. */
   readonly transaction: GuardedTransaction | undefined;
   /**
-   * A23. Whether `remove` fails if its document stays, or if it would hide somebody's edit. An adapter then hands the
-   * removal back: the answer to a push has no ids that would tell.
+   * Whether `remove` fails if its document stays, or if it would hide somebody's edit. An adapter then reports the
+   * removal as refused, because the answer to a push has no ids that would show the outcome.
    */
   readonly mustRemove?: boolean | undefined;
-  /** Q92. Set for an adapter, whose library compares the texts that it gets by code point again. */
+  /** Set for an adapter, whose library compares the texts that it gets by code point again. */
   readonly ignoresCollations?: boolean | undefined;
   /** Set in a mutation that a device has queued. */
   readonly device?: DeviceOperation | undefined;
   /** Set in a mutation with an idempotency key. */
   readonly resultSeal?: ResultSeal | undefined;
-  /** A27. Whether the mutation is only tried, and will not be committed. */
+  /** Whether the mutation is only tried, and will not be committed. */
   readonly isDryRun: boolean;
-  /** S65. Whether the client can go on at a site that lacks writes of another linked site. */
+  /** Whether the client can go on at a site that lacks writes of another linked site. */
   readonly isRoaming?: boolean | undefined;
   /** Not guarded: use `inspectionFor`. Undefined in jobs. */
   readonly inspection?: (() => Inspection) | undefined;
-  /** W27. Says which collections the scopes of a device may read. */
+  /** Checks which collections the scopes of a device may read, if the server runs only trusted documents. */
   readonly documents?: { checkScope(principal: Principal, collection: string, key: string): void } | undefined;
   readonly heap?: SubscriptionRoom | undefined;
   /** The context of Yoga and Envelop plugins, for custom resolvers. Undefined on a server without plugins. */
   readonly ofPlugins?: object | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;
-  /** V160. Learns what shared resolvers count. The context of `asAdmin` has its own, which no device gets. */
+  /**
+   * Collects the counts of shared resolvers for the device. The context of `asAdmin` has its own, which no device gets.
+   */
   readonly countReport?: CountReport | undefined;
   /** Set in events that record their reads (L64): the context for the field at a place of the response. */
   at?(path: GraphQLResolveInfo['path']): Context;

@@ -1,4 +1,4 @@
-/** The events of a copy (A35). */
+/** The events of a copy: an unordered subscription that delivers only edits, and holds no result. */
 
 import { changeOfEdits, type Edits } from '../access/live/copy-edits.ts';
 import type { GuardedReplica } from '../access/live/guarded-replica.ts';

@@ -1,4 +1,4 @@
-/** V160. Collects the numbers that the shared resolvers of one query have counted, for the device that has asked. */
+/** Collects the numbers that the shared resolvers of one query have counted, for the device that has asked. */
 import { identityKey } from '../common/identity-key.ts';
 import { serverValueLimits } from '../common/limits/server-values.ts';
 import { type CountCall, keyOfCount } from './counts.ts';

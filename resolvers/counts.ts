@@ -1,6 +1,6 @@
 /**
- * V160. Names the calls of the tool `count`, so that a device can run a shared resolver with the server's numbers.
- * The server and the device share this file.
+ * Gives each call of the tool `count` a key, so that a device can run a shared resolver with the server's numbers. The
+ * server and the device share this file.
  */
 import { sha256Base64Url } from '../common/sha256.ts';
 import { canonicalJson, plainJson } from '../replica/values/canonical-json.ts';

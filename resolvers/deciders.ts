@@ -19,7 +19,10 @@ interface HandOverArguments {
   readonly force: boolean;
 }
 
-/** S45. @throws {ForbiddenError} @throws {BadUserInputError} */
+/**
+ * Makes another site the decider of a site's unique values (S42).
+ * @throws {ForbiddenError} @throws {BadUserInputError}
+ */
 export function handOverKeys(_: unknown, args: HandOverArguments, context: Context): Promise<number> {
   const { links } = inspectionFor(context, 'handOverKeys');
   if (links.hub() !== undefined)

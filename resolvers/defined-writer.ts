@@ -1,7 +1,7 @@
 /**
  * Writes documents as their definition asks: new ones get its defaults, the server sets its fields, required fields
  * keep a value, references lead to documents, and indexed lists, maps and texts stay within their limit. A write
- * pauses only within a long text (Q69).
+ * pauses only within a long text.
  */
 
 import type { Completion } from '../access/guarded-writer.ts';
@@ -32,7 +32,7 @@ import { checkTargetsAtCommit } from './reference-targets.ts';
 import type { SharedContext, SharedWriter } from './shared-context.ts';
 import { type ArgumentOf, overfullError } from './write-size.ts';
 
-/** D13. `CREATE` refuses an id that is taken. */
+/** `CREATE` refuses an id that is taken. */
 export type Upserting = WriteStrategy | 'CREATE';
 
 /** What depends on the kind of a write. */
@@ -133,7 +133,8 @@ export class DefinedWriter {
       migration,
       conversions: (before, isEarlier = false) => effects.conversions(definition, before, isEarlier),
       written: (before, after) => {
-        // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
+        // The job that removes expired documents may do so concurrently, and an unconditional write would then leave a
+        // remnant.
         if (before && hasExpired(definition, before, millisecondsOf(writer.time)))
           writer.require(after.collection, after.id);
         this.#checkRequired(definition, { before, after }, effects, argumentOf);
@@ -177,7 +178,7 @@ export class DefinedWriter {
   ): void {
     const { required } = definition;
     if (required === undefined) return;
-    // D17. An implied default does not excuse a write that clears its field, or drops another value.
+    // An implied default does not excuse a write that clears its field, or drops another value.
     const stored = asStored(after);
     const isDropped = (path: Path) => {
       const former = before && valueAt(before.state, path);

@@ -29,7 +29,7 @@ export function value(document: StoredDocument, _: unknown, { memory }: Pick<Con
   return documentJsonIn({}, document);
 }
 
-/** D53. The stored document has the fields that rules hide, too. */
+/** Only for the admin, because the stored document also has the fields that rules hide. */
 export function storedValue(document: StoredDocument, args: unknown, context: Context): Json {
   checkAdmin(context, 'storedValue');
   return value(asStored(document), args, context);

@@ -1,9 +1,12 @@
 /**
- * Refuses a queued custom mutation whose run at the server lacks an effect that its device showed.
- * docs/internals/queued-operations.md has the rules.
+ * Refuses a queued custom mutation whose run at the server lacks an effect that its device showed (V140).
  *
- * A client can claim any effect. So no verdict depends on a document that the user may not see, or on what own code
- * does to such a document as the admin.
+ * A shared resolver may skip a visible row only if the user's change is not lost: the row already has the values, the
+ * resolver has chosen or created another row of the collection in its place, or it has handled the case itself. That is
+ * assumed if it has written an unlisted row, or if the app is still waiting for its result.
+ *
+ * A client can claim any effect. So no outcome depends on a document that the user may not see, or on what the app's
+ * code does to such a document as the admin.
  */
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { hasValues, type RowEffect, type ShownEffects } from '../access/shown-effects.ts';
@@ -167,7 +170,10 @@ class RunCheck {
     this.#written = written;
   }
 
-  /** V140, V141. The device ran the same code, so each difference comes from rows that have changed since. */
+  /**
+   * Checks an effect of a shared resolver (V140). The device ran the same code, so each difference comes from rows that
+   * have changed since.
+   */
   checkShared(row: DocumentKey, effect: RowEffect): void {
     if (this.#written.has(row)) return;
     const { collection, id } = row;
@@ -197,7 +203,10 @@ class RunCheck {
     return this.#hasMissedRow;
   }
 
-  /** V142. A guess may name rows that the resolver never writes, so only a row counts that the resolver has missed. */
+  /**
+   * Checks an effect of an optimistic function. That is a guess, and may write rows that the resolver never writes, so
+   * it causes a refusal only for a missing row that the resolver has looked for.
+   */
   checkGuess(row: DocumentKey, { kind, parents = [], isProvisional }: RowEffect): void {
     if (kind !== 'creation') {
       if (this.#isMissed(row, isProvisional)) this.#checkMissing(row, kind);

@@ -22,7 +22,11 @@ const nameIn = (context: Context, { collection, id }: DocumentName): DocumentNam
   id: namedId(context.reader, checkName(context, collection, id)),
 });
 
-/** X9. A spoke has only a part of the dependents, and none of the hub's history. @throws {ForbiddenError} */
+/**
+ * Refuses an erasure at a spoke that reaches a shared collection: the spoke has only a part of the dependents, and none
+ * of the hub's history (X9).
+ * @throws {ForbiddenError}
+ */
 function checkLocal({ replica, definitions }: Context, first: string): void {
   const reached = new Set([first]);
   for (const name of reached) {

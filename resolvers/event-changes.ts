@@ -1,4 +1,4 @@
-/** The changes of a live list's events, as a selection alters them (L64). */
+/** The changes in a live list's events, including the documents whose nested data has changed (L64). */
 import { memoized } from '../common/memoized.ts';
 import { compilePrecedes, type OrderField } from '../replica/query/filters/order.ts';
 import { DocumentList } from '../replica/query/live/document-list.ts';

@@ -1,4 +1,4 @@
-/** L64. The places of an event for which an execution reads: a document of the result, or the rest. */
+/** Finds for which part of an event an execution makes a read (L64): a document of the result, or the rest. */
 import type { Read } from '../access/live/recording-reader.ts';
 import { type Slot, slots } from '../access/live/watched-reads.ts';
 import type { ResultChange } from '../replica/query/live/result-change.ts';

@@ -233,7 +233,7 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
   });
 }
 
-/** D53. The test reads the stored document, in which no rule hides a field. */
+/** Only for the admin, because the test reads the stored document, in which no rule hides a field. */
 function isStoredFilter(path: Path, value: boolean, argument: string, scope: Scope): Filter {
   scope.checkAdmin(argument);
   return isIdPath(path) ? { kind: 'exists', path, value } : { kind: 'eq', path: isStoredPath(path), value };

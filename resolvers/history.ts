@@ -150,7 +150,7 @@ function* pageOf(
   }
 }
 
-/** H9. The subject would give away a hidden field that names the author. */
+/** The writer of a version, unless that would give away a hidden field that names the author. */
 export function subject(
   { version, hidden, subject }: VersionShape,
   _: unknown,

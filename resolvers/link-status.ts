@@ -54,14 +54,17 @@ export interface AppliedWrites {
   readonly problem?: string;
 }
 
-/** S46. Documents that have the same values in a unique key. */
+/** Documents that have the same values in a unique key. */
 export interface Duplicate {
   readonly collection: string;
   readonly fields: readonly string[];
   readonly ids: readonly string[];
 }
 
-/** S45 */
+/**
+ * Makes another site the decider of unique values. A forced hand-over does not wait until the old one has released
+ * them.
+ */
 export interface HandOver {
   readonly from: string;
   readonly to: string;
@@ -69,7 +72,7 @@ export interface HandOver {
 }
 
 export interface Links {
-  /** S40. At a spoke, only those that it decides. */
+  /** The parts of unique keys, with the sites that decide them. A spoke lists only its own. */
   keyParts(): readonly Part[];
   /** @returns the number of parts that go to the other site */
   handOverKeys(handOver: HandOver, isDryRun: boolean): Promise<number>;
@@ -82,8 +85,8 @@ export interface Links {
   spokes(): readonly SpokeLinkStatus[];
   /** The refused writes that nobody has dismissed here. */
   refusedCount(): Promise<number>;
-  /** S50. @param filter chooses among the records of refused writes */
+  /** @param filter chooses among the records of refused writes */
   applyRefused(filter: Filter): Promise<AppliedWrites>;
-  /** S15 */
+  /** Lets a paused spoke go on, although its hub has lost writes (S15). */
   acceptLoss(): Promise<void>;
 }

@@ -21,13 +21,19 @@ export function hub(_: unknown, __: unknown, { inspection, reader }: Context): H
 export const spokes = (_: unknown, __: unknown, context: Context): readonly SpokeLinkStatus[] =>
   inspectionFor(context, 'spokes').links.spokes();
 
-/** S54. @throws {ForbiddenError} */
+/**
+ * Describes the scopes of the definitions, for `tideline check`.
+ * @throws {ForbiddenError}
+ */
 export function sharedCollections(_: unknown, __: unknown, context: Context): readonly DescribedShare[] {
   checkAdmin(context, 'sharedCollections');
   return describedScopes(context.definitions);
 }
 
-/** S15. @throws {ForbiddenError} @throws {BadUserInputError} */
+/**
+ * Lets a paused spoke go on, although its hub has lost writes (S15).
+ * @throws {ForbiddenError} @throws {BadUserInputError}
+ */
 export async function acceptLoss(_: unknown, __: unknown, context: Context): Promise<boolean> {
   const { links } = inspectionFor(context, 'acceptLoss');
   if (links.hub() === undefined)
@@ -36,7 +42,10 @@ export async function acceptLoss(_: unknown, __: unknown, context: Context): Pro
   return true;
 }
 
-/** S38. @throws {ForbiddenError} @throws {BadUserInputError} */
+/**
+ * Has a restored hub fetch a spoke's copies of the documents that it has lost.
+ * @throws {ForbiddenError} @throws {BadUserInputError}
+ */
 export function takeBackCopies(_: unknown, { spoke }: { readonly spoke: string }, context: Context): boolean {
   const { links } = inspectionFor(context, 'takeBackCopies');
   if (links.hub() !== undefined)

@@ -1,8 +1,10 @@
 /**
- * Live queries whose selection reads other documents than those of the result, or that have members (A49).
- * L64. The execution of each event records what it reads for each document of the result. When a change outdates one of
- *      these reads, the document is in `updated`, in the event of the same transaction.
- * A51. Members who leave get a copy of the query as it was before the change or the execution that tells them apart.
+ * Live queries whose selection reads other documents than those of the result, or that users with other rights share.
+ *
+ * L64. The execution of each event records what it reads for each document of the result. When a write outdates one of
+ * these reads, the document is in `updated`, in the event of the same transaction.
+ *
+ * Users who stop seeing the same get a clone of the query, as it was before the write or execution that separated them.
  */
 
 import type { LiveListener } from '../access/live/granted-query.ts';
@@ -34,7 +36,7 @@ export interface Shown extends Pick<Recorder, 'mayShow'> {
   /** Undefined if each event shows the whole result. */
   readonly list?: ListSelection;
   readonly order?: readonly OrderField[];
-  /** A36. Whether a custom resolver gets the events, and with them the reader's token. */
+  /** Whether a custom resolver gets the events, and with them the reader's token. */
   readonly isPersonal?: boolean;
 }
 
@@ -86,11 +88,11 @@ export class LiveSelection implements OpenLiveQuery {
   readonly #listener: SelectionListener;
   readonly #live: OpenLiveQuery;
   readonly #parts: WatchedParts;
-  /** L80. Until the first reads are held: many large subscriptions may have been admitted together. */
+  /** Checked until the first reads are recorded, because many large subscriptions may have been admitted together. */
   #heap: SubscriptionRoom | undefined;
   #last: LiveEvent;
   #count = 0;
-  /** A51. Whether `#last` is still that of the query which its readers have left. */
+  /** Whether `#last` is still an event of the shared query that this query's subscribers have left. */
   #isInherited = false;
   #isClosed = false;
 
@@ -151,7 +153,7 @@ export class LiveSelection implements OpenLiveQuery {
     this.#listener.ended(asError(error));
   }
 
-  /** A49. @returns whether the member sees the same, and so is one of this query from now on */
+  /** Lets a user with other rights share this query, if they see the same. @returns whether they were added */
   admit(member: Member): boolean {
     const { query } = this.#options;
     if (this.#isClosed || this.#isInherited || this.#parts.hasOutdated || typeof query === 'function') return false;
@@ -171,7 +173,7 @@ export class LiveSelection implements OpenLiveQuery {
     return this.#parts.areLike(other.#parts);
   }
 
-  /** A51. The same event of the query that the readers have left, for an execution with their rights. */
+  /** Takes over an event of the shared query that the subscribers have left, to execute it with their own rights. */
   inherit<Event extends LiveEvent>(event: Event): Event {
     const token = this.#options.replica.retagged(event.token);
     return isWatched(event) ? { ...event, token, selection: this } : { ...event, token };
@@ -220,7 +222,7 @@ export class LiveSelection implements OpenLiveQuery {
     );
   }
 
-  /** A36. Takes the reads of another subscription's equal event, unless its own execution would find something else. */
+  /** Takes the reads of another subscription's equal event, unless its own execution would find something else. */
   adopt(event: WatchedEvent, recorded: RecordedEvent, isSameVersion: () => boolean): boolean {
     if (this.#isClosed) return false;
     if (this.#holdsAlready(event, recorded)) return true;
@@ -344,7 +346,10 @@ export class LiveSelection implements OpenLiveQuery {
     return [members.ofRemovals(() => replica.statesBehindReasons(query.collection, ids, token))];
   }
 
-  /** A50. @param unread the event whose execution the tests are about */
+  /**
+   * Moves the members whose test results differ from the host's to queries of their own.
+   * @param unread the event whose execution the tests are about
+   */
   #part(testsOf: (members: Members) => readonly Test[], unread?: LiveEvent): void {
     const members = this.#members;
     if (members === undefined || this.#isClosed) return;

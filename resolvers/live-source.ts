@@ -44,7 +44,7 @@ export class OpenLiveSource<Change, Event extends LiveEvent<Change>> implements 
   }
 }
 
-/** A49. A live query that readers with other rights may join. */
+/** A live query that readers with other rights may join. */
 export class JoinableSource extends OpenLiveSource<ResultChange, LiveResult> implements Membership<LiveResult> {
   readonly #collection: string;
   readonly #selection: LiveSelection;

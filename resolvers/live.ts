@@ -91,8 +91,8 @@ export async function openLiveBy(
 }
 
 /**
- * L67. Prepares a live result, and the live queries that watch what its filter was read from.
- * @throws {TooManySubscriptionsError} the heap has filled up meanwhile (L80)
+ * Prepares a live result, and the live queries that watch what its filter was read from.
+ * @throws {TooManySubscriptionsError} the heap has filled up meanwhile
  */
 export function prepare(
   { replica, turns, heap }: Pick<Context, 'replica' | 'turns' | 'heap'>,

@@ -37,9 +37,9 @@ export interface ManifestObject {
   /** The non-null fields that only the server has, also of `Query`. Released clients pass over it. */
   readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
-  /** V81. A collection's type is no `Node`, because of its own `id`. Released clients pass over it. */
+  /** A collection's type is no `Node`, because of its own `id`. Released clients pass over it. */
   readonly lacksNode?: true;
-  /** V77. The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
+  /** The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
   readonly shared?: ByName<Sharing & { readonly output: ManifestOutput }>;
   /** Besides the one that `is` implies. */
   readonly interfaces?: readonly string[];
@@ -91,9 +91,9 @@ export interface ManifestCollection
     Partial<Pick<DerivedNames, 'create'>>;
   /** The fields that the user may read in no document. */
   readonly hidden: readonly Path[];
-  /** V161. The keypaths of each unique key, in the form in which it compares them. Released clients pass over it. */
+  /** The keypaths of each unique key, in the form in which it compares them. Released clients pass over it. */
   readonly uniqueKeys?: readonly (readonly Path[])[] | undefined;
-  /** V23. Whether rules look for its documents from others, as for memberships. */
+  /** Whether rules look for its documents from others, as for memberships. */
   readonly decidesRights?: boolean | undefined;
 }
 
@@ -114,17 +114,17 @@ export interface Manifest {
   readonly showsErrors?: true;
   /** The collections of which no rule lets the user read a document. Left out if there are none. */
   readonly unreadable?: readonly string[];
-  /** C28. The sequences in which the device holds up to `size` numbers. Left out if there are none. */
+  /** The sequences in which the device holds up to `size` numbers. Left out if there are none. */
   readonly reserves?: readonly { readonly collection: string; readonly path: Path; readonly size: number }[];
   /** With `roles`, all that outlast a token. Otherwise those that `onCreate` and `onWrite` take, and `knownClaims`. */
   readonly claims: Json;
   /** Given if the schema has shared resolvers, and the user has no cookie. */
   readonly roles?: readonly string[];
   /**
-   * A53. Takes the place of `roles` for a user with a cookie, because the client of 0.3.0 concludes from `roles` that
+   * Takes the place of `roles` for a user with a cookie, because the client of 0.3.0 concludes from `roles` that
    * it has all claims. For each name in `knownClaims`, `claims` has the whole claim, or the user has none.
    */
   readonly cookie?: { readonly roles: readonly string[]; readonly knownClaims: readonly string[] };
-  /** V81. The generated names that have yielded to the app's, by `ChatFilter`, `Query.chats` or `Chat.messages`. */
+  /** The generated names that have yielded to the app's, by `ChatFilter`, `Query.chats` or `Chat.messages`. */
   readonly renamed?: ByName<string> | undefined;
 }

@@ -77,7 +77,7 @@ export function migrateDocuments(
   return context.turns.run(converted(texts, (all) => all.map((text): MigratedDocument => JSON.parse(text))));
 }
 
-/** D45 */
+/** Warns of the new fields that may have missed a later edit of their old field. */
 function warningsOf(definition: CollectionDefinition, document: StoredDocument, versions: Versions): readonly string[] {
   const nameOf = (key: string) => fieldAt(definition.fields, key)?.renamed ?? key;
   return staleResults(definition, asStored(document), versions).map(
@@ -86,7 +86,7 @@ function warningsOf(definition: CollectionDefinition, document: StoredDocument, 
   );
 }
 
-/** D47. The fields that have lost their values. A map stands for its members that are not deprecated. */
+/** The fields that have lost their values. A map stands for its members that are not deprecated. */
 function clearedBetween(
   definition: CollectionDefinition,
   before: StoredDocument,

@@ -1,4 +1,4 @@
-/** D8. The generic API reaches a collection with `api: false`, or with secrets, only for the admin. */
+/** The generic API reaches a collection with `api: false`, or with secrets, only for the admin. */
 
 import type { Principal } from '../access/principal.ts';
 import { ForbiddenError } from '../common/errors.ts';

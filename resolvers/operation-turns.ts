@@ -66,7 +66,7 @@ export class OperationTurns {
     return this.#turns.pause('events');
   }
 
-  /** The items of a list, to be completed one after the other. Returns a promise only if the list has to wait (L70). */
+  /** The items of a list, to be completed one after the other. Returns a promise only if the list has to wait. */
   list<Item>(items: readonly Item[], memory?: ListMemory): MaybePromise<readonly Item[] | PacedList<Item>> {
     this.#cost += items.length;
     if (this.#cost <= smallCost) return items;
@@ -79,7 +79,7 @@ export class OperationTurns {
 /** A short list is most often part of an item that the backlog counts already. */
 const isLong = (items: readonly unknown[]): boolean => items.length > smallCost;
 
-/** L70. Undefined if a list may be completed now. */
+/** Waits until the long lists in progress leave memory for this one. Returns undefined if it may begin at once. */
 export const admissionOf = (items: readonly unknown[], turns: Turns): Promise<void> | undefined =>
   isLong(items) ? turns.backlog.admission(items.length) : undefined;
 
@@ -94,7 +94,7 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
     this.#memory = memory;
     this.#items = items;
     this.#turns = turns;
-    // The long lists of other clients wait for this one (L70), so it must not wait for its client's time.
+    // The long lists of other clients wait for this one, so it must not wait for its client's time.
     this.#meter = meter && isLong(items) ? { begin: () => meter.begin(), took: (begun) => meter.took(begun) } : meter;
     // Custom resolvers may return promises, and one may reject before its turn has come.
     for (const item of items) if (item instanceof Promise) item.catch(ignore);

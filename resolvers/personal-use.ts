@@ -1,6 +1,6 @@
 /**
- * A36. An execution is shared only if nothing but its recorded reads depended on its principal. Any other use of the
- *      principal, the reader or the replica makes it personal.
+ * Detects whether an execution is personal. It can be shared with other users only if nothing but its recorded reads
+ * depended on its principal. Any other use of the principal, the reader or the replica makes it personal.
  */
 import type { Principal } from '../access/principal.ts';
 import type { Context } from './context.ts';

@@ -1,7 +1,7 @@
 /**
  * Resolvers of presence. Their root value is the replica's presence for the subscription, and the connection's visitor
  * for the mutation.
- * E3. A room is a document. Only those who see it join and read, and only for as long as they see it.
+ * A room is a document. Only those who see it join and read, and only for as long as they see it.
  */
 import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import { DocumentNotFoundError } from '../common/errors.ts';
@@ -43,7 +43,7 @@ export async function presence(root: unknown, args: DocumentArguments, context: 
   return new Source(undefined, (listener) => new OpenRoom(root, replica, document, listener), prepared);
 }
 
-/** Not an array, which would be completed in several turns: a room measures the time of its readers (E4). */
+/** Not an array, which would be completed in several turns: a room measures the time of its readers. */
 export const members = (event: RoomEvent): Iterable<Member> => event.members.values();
 export const changed = (event: RoomEvent): Iterable<Member> => event.changed.values();
 export const left = (event: RoomEvent): Iterable<string> => event.left.values();
@@ -75,7 +75,7 @@ function whileSeen(replica: GuardedReplica, document: DocumentArguments, lost: (
 
 /** A room as the source of events for readers with the same rights. */
 class OpenRoom implements OpenSource<RoomEvent> {
-  /** E3. A slow reader gets only the newest values. */
+  /** A slow reader gets only the newest values. */
   readonly merging = { since: (_missed: RoomEvent, newest: RoomEvent) => newest.asInitial };
   /** Undefined once the readers may no longer see it. */
   #room: Room | undefined;

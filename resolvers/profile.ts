@@ -1,7 +1,7 @@
 /**
  * The profile of an operation: what each field reads, and how long it takes. Every query and mutation has one, as
  * nobody knows beforehand whether it will be slow. So it only counts, and names nothing until somebody asks.
- * Q13. The fields under a list are summed under one path: a profile grows with the query, not with its answer.
+ * The fields under a list are summed under one path: a profile grows with the query, not with its answer.
  */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { Steps } from '../replica/environment/turns.ts';

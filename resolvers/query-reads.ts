@@ -1,4 +1,4 @@
-/** The reads of a watched query's last execution (L82). */
+/** The reads of a watched query's last execution. */
 import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import type { Read } from '../access/live/recording-reader.ts';
 import { heldAs, noReads, type Owner, type WatchedReads } from '../access/live/watched-reads.ts';
@@ -34,7 +34,7 @@ export class QueryReads implements Disposable {
 
   /**
    * Executes the query, and watches its reads in the place of the former ones. Call it in the turn of the view.
-   * @throws {PayloadTooLargeError} it reads too much (L74)
+   * @throws {PayloadTooLargeError} it reads too much
    */
   async execute<Result extends Outcome>(execution: EventExecution<Result>): Promise<Result> {
     const { view, context } = execution;

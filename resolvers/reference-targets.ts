@@ -1,4 +1,4 @@
-/** D6. `mustExist`: a reference that a write changes must lead to a document that the writer sees at the commit. */
+/** `mustExist`: a reference that a write changes must lead to a document that the writer sees at the commit. */
 
 import { DocumentNotFoundError } from '../common/errors.ts';
 import { memoized } from '../common/memoized.ts';
@@ -44,7 +44,8 @@ export function checkTargetsAtCommit(
       const missing = added.find((id) => kept.has(id) && writer.get(to, id) === undefined);
       if (missing === undefined) return;
       writer.checkNotErased?.(to, missing);
-      // Not BAD_USER_INPUT: an adapter would give up a write that has only overtaken the creation of its target (W7).
+      // Not BAD_USER_INPUT, which is final: an adapter would give up a write that has only overtaken the creation of
+      // its target.
       throw new DocumentNotFoundError(
         to,
         missing,

@@ -107,7 +107,10 @@ function* removeRecord(writer: GuardedWriter, id: string, { definitions }: Conte
   yield* writer.remove(refusedCollection, id, definitions);
 }
 
-/** S50. @throws {ForbiddenError} @throws {BadUserInputError} @throws {StoreUnavailableError} */
+/**
+ * Applies refused writes at the hub.
+ * @throws {ForbiddenError} @throws {BadUserInputError} @throws {StoreUnavailableError}
+ */
 export async function apply(_: unknown, args: Choice, context: Context): Promise<AppliedWrites> {
   const { links } = inspectionFor(context, 'applyRefusedWrites');
   if (links.hub() !== undefined)

@@ -1,4 +1,4 @@
-/** C28. Fills the block of a device. */
+/** Refills the block of sequence numbers that a device has reserved for its offline creations. */
 import { reservableKeys } from '../access/reserving.ts';
 import { BadUserInputError, ForbiddenError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';

@@ -26,7 +26,7 @@ const noSearch: AddSearch = (query) => query;
 
 /**
  * A blank search is none, as it comes from an empty search box. Any other text without a word matches nothing.
- * Q64. A search reads only the fields that the principal may read.
+ * A search reads only the fields that the principal may read.
  * @throws {BadUserInputError}
  */
 export function checkSearch(

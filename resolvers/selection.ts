@@ -45,7 +45,10 @@ export function listSelection(info: Info): ListSelection {
 const editLists = ['inserted', 'updated', 'removed'];
 const editFields: ReadonlySet<string> = new Set([...editLists, 'initial', 'merged', 'token', '__typename']);
 
-/** A35. Whether the events of a list need no result. Its reader must notice if an event has the whole result again. */
+/**
+ * Whether a subscription selects only edits, so that the server need hold no result. It must also select `initial`, to
+ * notice an event that has the whole result again.
+ */
 export function selectsEditsOnly(info: GraphQLResolveInfo): boolean {
   const fields = selectedFields(info, []);
   const hasIndex = editLists.some((list) => selectedFields(info, [list]).has('index'));

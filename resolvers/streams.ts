@@ -30,7 +30,7 @@ export interface OpenSource<Event> extends Disposable {
   readonly membership?: Membership<Event>;
 }
 
-/** A49. How a source serves readers with other rights. */
+/** How a source serves readers with other rights. */
 export interface Membership<Event> {
   /** Whether a first event depends on its reader's token, and so on what that reader saw before. */
   readonly resumes: boolean;
@@ -68,9 +68,9 @@ export interface SourceListener<Event> {
   /** The source has ended for all subscribers. */
   ended(error: Error | undefined): void;
   /**
-   * A51. Some members no longer see the same.
-   * @param open opens their source, with the rights of the first. It goes on after the last event of this one
-   * @param unread the event whose execution has told them apart
+   * Called when some members stop seeing the same as the topic's host.
+   * @param open opens their own source, with the rights of the first. It continues after the last event of this one
+   * @param unread the event whose execution has separated them
    */
   parted?(
     members: readonly [Member, ...Member[]],

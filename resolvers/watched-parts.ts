@@ -37,7 +37,7 @@ export class WatchedParts implements ReadsListener<Part>, Disposable {
   readonly owners = new Map([[rest, this.#rest]]);
   readonly reads: WatchedReads<Part>;
   readonly #listener: Pick<ReadsListener<Part>, 'changed' | 'ended'>;
-  /** For the next event, each with whether its execution was overtaken (L75). */
+  /** The parts to update in the next event, each with whether a write outdated it during its execution. */
   #outdated: Map<Part, boolean> | undefined;
 
   constructor(replica: GuardedReplica, listener: Pick<ReadsListener<Part>, 'changed' | 'ended'>) {
@@ -96,7 +96,8 @@ export class WatchedParts implements ReadsListener<Part>, Disposable {
   }
 
   /**
-   * L75. Leaves out documents that a later event has changed: all who get this event get that one, too.
+   * Watches the reads of an execution. It skips the documents that a later event has changed, whose execution records
+   * newer reads.
    * @param hasFailed whether the execution may have left out fields
    */
   hold(placed: readonly PlacedReads[], number: number, outdated: ReadonlySet<SharedRead>, hasFailed: boolean): void {
@@ -108,7 +109,7 @@ export class WatchedParts implements ReadsListener<Part>, Disposable {
     }
   }
 
-  /** A51. Takes the parts of a host, as they would be for the members who leave it. */
+  /** Copies the parts of a shared query, as they would be for the members who leave it. */
   copy(host: WatchedParts, { outdated, spared }: Parting): void {
     const isCurrent = (read: SharedRead) => spared.has(read) || (!outdated.has(read) && host.reads.isCurrent(read));
     for (const theirs of host.owners.values()) {

@@ -108,7 +108,7 @@ export function upsertOf(
   const { device } = context;
   const ifRemoved = context.definitions.get(collection)?.ifRemoved;
   return (writer, newId) => {
-    // D13. Another replica may be creating a document with the same id. A generated id needs no such condition.
+    // Another replica may be creating a document with the same id. A generated id needs no such condition.
     if (strategy === 'CREATE' && id !== undefined) writer.require(collection, id);
     else if (device && id !== undefined) writer.shownRows.checkUpsert({ collection, id }, device, ifRemoved);
     checkAttachments(writer, attachments);
@@ -187,7 +187,11 @@ export interface Selection {
 /** Documents that are updated, removed or evicted in one step: a millisecond. */
 const writtenAtOnce = 64;
 
-/** V30. @param ids those that the filter matches now @see ShownRows.checkUnmatched */
+/**
+ * Checks the rows that matched on the device, and do not match here (V30).
+ * @param ids the rows that the filter matches at the server
+ * @see ShownRows.checkUnmatched
+ */
 function* checkMatches(
   writer: SharedWriter,
   { collection, matched }: Selection,
@@ -245,7 +249,7 @@ export function takeAway(
   const taken = transactionOf(context).requestInSteps((writer) => {
     const id = unchanged(writer, namedId(writer, name));
     const row = { collection, id };
-    // V30. A push removes only the rows that its adapter showed.
+    // An adapter's push removes only rows that it showed (V30).
     const wasShown = context.device ? context.device.showed(row) : context.mustRemove;
     if (how === 'remove') writer.shownRows.checkRemoval(row, wasShown, context.device?.doubts);
     return converted(takeOne(writer, id), (isTaken): readonly string[] => (isTaken ? [id] : []));

@@ -57,7 +57,8 @@ export class WriteSize {
   /**
    * Adds what a write gives at a keypath.
    * @param argumentOf undefined if the write takes members away
-   * @throws {BadUserInputError} Q17. @throws {PayloadTooLargeError}
+   * @throws {BadUserInputError} an indexed field gets too many index entries
+   * @throws {PayloadTooLargeError}
    */
   add(path: Path, json: unknown, argumentOf: ArgumentOf | undefined): void {
     this.#retain(path.length === 1 ? memoryOf.field : path.length * keyBytesAt(path));

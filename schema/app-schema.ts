@@ -1,4 +1,4 @@
-/** D11. The schema that users see without the generic API: the app's fields, and the few that any app needs. */
+/** The schema that users see without the generic API: the app's fields, and the few that any app needs. */
 
 import { type GraphQLFieldConfig, type GraphQLNamedType, type GraphQLSchema, getNamedType } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';

@@ -52,7 +52,7 @@ export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSch
     if (!isObjectType(type) || type.name.startsWith('__')) continue;
     const former = generated.getType(type.name);
     const known = isObjectType(former) ? former.getFields() : {};
-    // V81. A type that has yielded `id` still inherits a field of that name from Node.
+    // A type whose generated `id` was renamed still inherits a field of that name from Node.
     const isGenerated = (name: string) => Object.hasOwn(known, name) && names.generated(name, type.name) === name;
     for (const field of Object.values(type.getFields()))
       if (isGenerated(field.name)) unwrap(field);
@@ -62,7 +62,10 @@ export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSch
     markInterface(type, schema, !generated.getType(type.name));
 }
 
-/** A36, L64. An operation is judged by the fields that it names, and those of interfaces may stand for custom ones. */
+/**
+ * Marks the fields of an interface that may stand for custom ones. Whether an operation is shared, and records its
+ * reads (L64), depends on the fields that it names.
+ */
 function markInterface(type: GraphQLInterfaceType, schema: GraphQLSchema, isOfApp: boolean): void {
   for (const field of Object.values(type.getFields())) {
     const implemented = schema.getPossibleTypes(type).flatMap((one) => one.getFields()[field.name] ?? []);
@@ -129,7 +132,7 @@ export const hasSharedResolvers = memoized((schema: GraphQLSchema): boolean =>
 );
 
 /**
- * V77. How a device resolves a custom field: by a property of the parent, or else by the shared resolver. Undefined if
+ * How a device resolves a custom field: by a property of the parent, or else by the shared resolver. Undefined if
  * the server has code for the field that a device lacks, such as the guard of a Pothos plugin.
  */
 export function sharingOf(field: GraphQLField<unknown, Context>): Sharing | undefined {
@@ -155,7 +158,7 @@ export const isCustomField = ({
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
 }): boolean => extensions?.[customMark] === true;
 
-/** A36. Only the app knows whether a result may serve several users: it may be a one-time code. */
+/** Only the app knows whether a result may serve several users: it may be a one-time code. */
 export const isPersonalField = (field: GraphQLField<unknown, unknown>): boolean =>
   isCustomField(field) && field.extensions.shared !== true;
 

@@ -1,7 +1,6 @@
 /**
- * A53. What a manifest says of its user's claims. Users can read their own token, but the claims of a cookie exist only
- *      at the server and may be secret. A device gets those that the app names, and those that its user would read
- *      anyway.
+ * What a manifest says of its user's claims. Users can read their own token, but the claims of a cookie exist only at
+ * the server and may be secret. A device gets those that the app names, and those that its user would read anyway.
  */
 
 import { nothing } from '../access/judgement.ts';

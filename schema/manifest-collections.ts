@@ -18,7 +18,7 @@ export interface SeenCollection {
   readonly hidden: readonly Path[];
   /** The fields that the user may read only in some documents. */
   readonly masked: readonly Path[];
-  /** A53. The fields that take a claim which the device must not get. */
+  /** The fields that take a claim which the device must not get. */
   readonly withheld: readonly Path[];
 }
 

@@ -119,7 +119,10 @@ class TypeList {
     return byName(fields, (field) => this.#output(field));
   }
 
-  /** V77. They are listed whether or not the page has them, so that a stored manifest serves the app's next release. */
+  /**
+   * Lists the shared fields, whether or not the page has their resolvers, so that a stored manifest serves the app's
+   * next release.
+   */
   shared(fields: readonly Field[]): Pick<ManifestObject, 'shared'> {
     const shared = hasSharedResolvers(this.#schema)
       ? fields.filter((field) => sharingOf(field) && ![field, ...field.args].some(({ type }) => this.#isClosed(type)))
@@ -168,7 +171,7 @@ class TypeList {
   }
 
   #object(type: GraphQLObjectType): ManifestType {
-    // V95. The device adds that field itself.
+    // The device adds the field `_pending` itself.
     const all = Object.values(type.getFields()).filter((field) => !isPendingField(field));
     if (type.name === this.#names.builtIn('Attachment')) {
       const serverOnly = all.map(({ name }) => name).filter((name) => !recordFields.includes(name));

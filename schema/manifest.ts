@@ -1,4 +1,4 @@
-/** V14. The manifest of a user's device: the part of the schema and of the definitions that the user may know. */
+/** The manifest of a user's device: the part of the schema and of the definitions that the user may know. */
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { nothing } from '../access/judgement.ts';

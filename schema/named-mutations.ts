@@ -1,4 +1,4 @@
-/** A54. Lets the rules know which writes come from a mutation that `through` names. */
+/** Lets the rules know which writes come from a mutation that `through` names. */
 import { contextCacheSymbol } from '@pothos/core';
 import type { GraphQLField, GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';

@@ -1,5 +1,5 @@
 /**
- * V81. An app may give a collection's type its own field `id`. `Node` demands `id: ID!`, so a type with any other `id`
+ * An app may give a collection's type its own field `id`. `Node` demands `id: ID!`, so a type with any other `id`
  * does not implement it. Its global id stays available as `derivedId`.
  */
 import { type GraphQLField, type GraphQLObjectType, GraphQLSchema, isObjectType, isRequiredArgument } from 'graphql';

@@ -1,4 +1,4 @@
-/** V95. Gives the type of each collection the field `_pending`, which only a device answers with true. */
+/** Gives the type of each collection the field `_pending`, which only a device answers with true. */
 import { GraphQLBoolean, type GraphQLField, GraphQLNonNull, type GraphQLSchema, isObjectType } from 'graphql';
 import type { Definitions } from '../definitions/definitions.ts';
 import { fieldsOf } from './graphql-versions.ts';

@@ -1,5 +1,5 @@
 /**
- * D8. Takes the collections with `api: false` out of the schema. Their types are built, because custom resolvers may
+ * Takes the collections with `api: false` out of the schema. Their types are built, because custom resolvers may
  * name them, and stay only if one does.
  */
 import {

@@ -1,6 +1,7 @@
 /**
  * A scalar for files in the arguments of an app's mutations. The resolver gets an attachment's id, whether a device has
- * uploaded the file ahead or a multipart request carries it.
+ * uploaded the file ahead or a multipart request carries it. The caller must be allowed to read a given id, because the
+ * resolver may store it as the admin.
  */
 import {
   type GraphQLInputType,

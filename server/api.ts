@@ -260,7 +260,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
         refused: (request, code) => audit?.refused({ principal: anonymous, address: addressOf(request) }, code),
       });
       return async (request, response) => {
-        // P110. The token of a spoke may have been revoked too.
+        // A server that has been disconnected for too long refuses spokes too, as their tokens may have been revoked.
         const error = execution.cutOffErrorFor(anonymous);
         if (error === undefined) await routes.answer(request, response);
         else answerThrown(response, error, logger);
@@ -296,7 +296,7 @@ function pageHandlerOf({ pageFolder: folder, compression }: Configuration): Hand
   return onFirstRequest(async () => (await loadPage()).pageHandler({ folder, mayCompress }));
 }
 
-/** A42. A subscription keeps the rights with which it began, so its client must connect again. */
+/** A subscription keeps the rights with which it began, so its client must connect again. */
 function restartSubscriptions({ subscriptions }: Execution, dismissals: Dismissals): void {
   for (const topic of subscriptions.topics()) topic.freeze();
   dismissals.dismiss(1);

@@ -1,5 +1,5 @@
 /**
- * P110. MAX_CUT_OFF_SECONDS: counts the time that a server has been without Redis or its hub. Such a server cannot
+ * MAX_CUT_OFF_SECONDS: counts the time that a server has been without Redis or its hub. Such a server cannot
  * learn that a user has lost rights, so past the limit it refuses everybody but the admin.
  */
 import { cutOffLimits } from '../common/limits/access.ts';

@@ -1,7 +1,7 @@
 /**
- * C23. Each start looks for documents that share the values of a unique key, and names them in the log. They are from a
- *      time, or a replica, without the key. The check only reads, so it is right whatever the definitions were.
- * S46. A linked site also watches for new duplicates. Each replica lists those that are not settled yet.
+ * Each start looks for documents that share the values of a unique key, and names them in the log. They are from a
+ * time, or a replica, without the key. The check only reads, so it is right whatever the definitions were. A linked
+ * site also watches for new duplicates. Each replica lists those that are not settled yet.
  */
 import { documentLimits } from '../common/limits/documents.ts';
 import { deciderLimits, uniqueLimits } from '../common/limits/unique-values.ts';

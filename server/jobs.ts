@@ -47,7 +47,8 @@ export function openJobs(parts: JobParts, endpoints: Endpoints, lateRemovals: La
     /** Call it once the replica is ready. */
     async start(): Promise<void> {
       jobs.runOnFolder((signal) => erasures.run(signal));
-      // X18. Sinks and schedules would pass on what a restore has brought back.
+      // A restored site first repeats its erasures, or sinks and schedules would pass on what the restore has brought
+      // back.
       await erasures.repeated();
       await sinks.start();
       for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));

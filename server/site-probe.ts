@@ -1,5 +1,5 @@
 /**
- * V181. Answers the probes of a client with a list of addresses. A probe is a query for `__typename` with the further
+ * Answers the probes of a client with a list of addresses. A probe is a query for `__typename` with the further
  * parameter `site`.
  */
 import type { IncomingMessage } from 'node:http';

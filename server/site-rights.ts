@@ -68,7 +68,7 @@ export class SiteRights implements Disposable {
   readonly ofEvents: RightsOf = (principal) => this.#current().ofEvents(principal);
 
   /**
-   * A42. The listener is called when users lose a field, and when the hiding of dependents begins or ends. It is called
+   * The listener is called when users lose a field, and when the hiding of dependents begins or ends. It is called
    * before any live query reports that transaction.
    */
   onNarrowed(listener: () => void): void {
@@ -88,7 +88,7 @@ export class SiteRights implements Disposable {
     this.#nextAttempt?.[Symbol.dispose]();
   }
 
-  /** A41. The replica answers requests before `start` runs, so the first request reads the records itself. */
+  /** The replica answers requests before `start` runs, so the first request reads the records itself. */
   #current(): Compiled {
     if (this.#watch === undefined && this.#options.replica.status.ready) this.#follow();
     return this.#compiled;
@@ -98,7 +98,7 @@ export class SiteRights implements Disposable {
     this.#watch = watch(this.#options.replica, [...recordCollections, pendingRemovalsCollection], () => {
       const hasChanged = this.#learn();
       if (hasChanged && !this.#options.isOpen) for (const listener of this.#listeners) listener();
-      // D52. The records of a server that has not passed its upgrade check would pass for those of 0.3.0.
+      // The records of a server that has not passed its upgrade check would pass for those of 0.3.0.
       if (this.#isStarted && this.#unstored().length > 0) this.#storeAfter(0);
     });
     this.#learn();

@@ -84,7 +84,7 @@ export function openSites(
   if (!hub && definitions.spokes && secret === undefined && !identity.isOpen) logger.warn({}, lacksSecret);
   let isStarted = false;
   const refresh = () => awaitedRefresh(replica, hub);
-  // X18. The attachments start once the erasures are repeated, so later requests skip this check.
+  // The attachments start once the erasures are repeated, so later requests skip this check.
   const erasures = () => (!isReady() && replica.status.ready ? awaitedErasures(replica.watches.reader) : undefined);
   const awaited = () => (isStarted ? (refresh() ?? erasures()) : parts.upgradeCheck.awaited());
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);

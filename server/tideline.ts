@@ -226,7 +226,7 @@ async function openWatchedStore(
   return await openStoreWithBuckets(configuration, options, closers, openStore);
 }
 
-/** S2. By its name, a replica is part of a spoke or not. */
+/** A replica of a spoke has the spoke's name in its own, as the hub accepts only origins with that name. */
 function replicaNameOf({ replicaName, hub }: Configuration, hasSpokes: boolean): string {
   if (hub !== undefined) return replicaNameAt(hub.name, replicaName);
   return hasSpokes ? replicaNameAtHub(replicaName) : replicaName;
@@ -253,7 +253,7 @@ function startOnceReady(
     await upgradeCheck.run();
     parts.cutOff?.start();
     if (!identity.isOpen || definitions.spokes) watchEndedSessions(replica, identity);
-    // S13. `sites.start` must not wait for a write: until it begins, a new spoke would answer without documents.
+    // `sites.start` must not wait for a write: until it begins, a new spoke would answer without documents.
     await Promise.all([upgradeCheck.remember().then(() => parts.siteRights.start()), sites.start()]);
     await jobs.start();
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');

@@ -8,18 +8,18 @@ import { addSnapshotMetrics } from '../server/telemetry/snapshot-metrics.ts';
 import { startNode } from './cli/start-script.ts';
 import { guidePages } from './guide/pages.ts';
 import { openServer } from './servers/tideline.ts';
-import { folderOf, folders } from './tidy/folders.ts';
+import { folders } from './tidy/folders.ts';
 import { isCode, isTest, projectFiles, root } from './tidy/source-files.ts';
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8');
 const allMatches = (text: string, pattern: RegExp) =>
   [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort();
 
-it('docs/internals/README.md links to every page for contributors, and leaves the decision records to their index', () => {
+it('docs/internals/architecture.md links to every page for contributors, except the decision records', () => {
   const pages = projectFiles()
     .map(({ path }) => path)
-    .filter((path) => /^docs\/(?!README|internals\/README|guide\/|clients\/|decisions\/\d).*\.md$/.test(path));
-  const index = read('docs/internals/README.md');
+    .filter((path) => /^docs\/(?!README|internals\/architecture|guide\/|clients\/|decisions\/\d).*\.md$/.test(path));
+  const index = read('docs/internals/architecture.md');
   expect(pages).toContain('docs/glossary.md');
   expect(pages.filter((page) => !index.includes(`](${posix.relative('docs/internals', page)})`))).toEqual([]);
 });
@@ -70,10 +70,10 @@ it('docs/guide/metrics.md lists exactly the metrics that a server registers', as
   }
 });
 
-it('docs/internals/architecture.md lists every folder in order, with a file to read first', () => {
+it('docs/internals/architecture.md lists every top-level folder in order, with a file to read first', () => {
   const rows = [...read('docs/internals/architecture.md').matchAll(/^\| `([^`]+\/[^`]*)` +\| .* \| `([^`]+)` +\|$/gm)];
-  expect(rows.map((row) => row[1])).toEqual(folders.map(({ path }) => path));
-  expect(rows.filter(([, folder = '', first = '']) => folderOf(first)?.path !== folder)).toEqual([]);
+  expect(rows.map((row) => row[1])).toEqual([...new Set(folders.map(({ path }) => `${path.split('/')[0]}/`))]);
+  expect(rows.filter(([, folder = '', first = '']) => !first.startsWith(folder))).toEqual([]);
 });
 
 it('docs/glossary.md defines each term once, and its names exist in the code', () => {

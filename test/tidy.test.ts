@@ -83,7 +83,7 @@ describe('folders', () => {
     const makers = ['replica/environment/turns.ts', 'replica/store/machine.ts'];
     const faults = product.flatMap((file) => {
       const found = isBeside(file) || makers.includes(file.path) ? null : nextTurn.exec(withoutComments(file));
-      return found === null ? [] : [`${file.path} uses ${found[0]}: yield, and let the replica's Turns pause (L76)`];
+      return found === null ? [] : [`${file.path} uses ${found[0]}: yield, and let the replica's Turns pause`];
     });
     expect(faults).toEqual([]);
   });

@@ -1,7 +1,10 @@
 /**
- * Resumable uploads in a bucket, which any replica continues: docs/internals/resumable-uploads.md. An upload is a few
- * notes and the segments of its bytes. No object is ever replaced, so of two requests that write at one offset, the
- * first wins, and no replica holds a lock that its crash would leave.
+ * Resumable uploads in a bucket, which any replica continues. An upload is a few notes and the segments of its bytes.
+ * No object is ever replaced, so of two requests that write at one offset, the first wins, and no replica holds a lock
+ * that its crash would leave.
+ *
+ * S3's multipart uploads would not do: each part needs 5 MiB, a delayed request can replace a part, and the final name
+ * must be known at the start, while a blob is named by its hash.
  */
 import type { Readable } from 'node:stream';
 import { attachmentLimits } from '../common/limits/attachments.ts';

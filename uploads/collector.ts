@@ -1,11 +1,11 @@
 /**
  * Removes unused attachments, and bytes that no attachment has.
- * U5. Bytes are deleted if they are a month old and have no record. So an upload in progress is safe, and so are
- *      uploads that another replica has not delivered yet.
- * U6. A replica removes no record while it is cut off from its site, while documents are evicted on it, or while
- *      the index of attachments is not whole: it cannot know then what documents contain.
- * S21. Nor does a spoke whose writes have waited for the hub for long: they may name files that the hub has yet to get.
- * X15. The bytes of an erased file wait only until no record of a new upload can be on its way.
+ * - Bytes are deleted if they are a month old and have no record. So an upload in progress is safe, and so are uploads
+ *   whose records another replica has not delivered yet.
+ * - The bytes of an erased file wait only until no record of a new upload can be on its way.
+ * - A replica removes no record while it is cut off from its site, has evicted documents, or is building the index of
+ *   attachments: it cannot know then what documents contain.
+ * - Nor does a spoke whose writes have long waited for the hub: they may name files that the hub has yet to get (S21).
  */
 
 import { unusedCollection } from '../access/unused.ts';
@@ -52,7 +52,7 @@ export class Collector implements AsyncDisposable {
     blobsDeleted: 0,
     bytesDeleted: 0,
   };
-  /** X15. The erased files whose bytes the last look had to leave. */
+  /** The erased files whose bytes the last look had to leave. */
   erasedBlobsLeft = 0;
   readonly #options: CollectorOptions;
   #next: Disposable | undefined;
@@ -87,7 +87,7 @@ export class Collector implements AsyncDisposable {
       attachmentsCollection,
       (reader, id, now) => {
         const step = !refused.has(id) && dueStep(reader, id, now, spoke);
-        // H5. An undo may bring the attachment back.
+        // An undo may bring the attachment back.
         return step === 'UNMARK' || (step && !replica.versions.hasAttachment(id));
       },
       (writer, ids, now) => ids.filter((id) => takeStep(writer, id, now, spoke) === 'REMOVE'),
@@ -107,7 +107,7 @@ export class Collector implements AsyncDisposable {
     await this.#running;
   }
 
-  /** S51. The attachments that an operator may yet put into documents. */
+  /** The attachments that an operator may yet put into documents. */
   async #ofRefusedWrites(): Promise<ReadonlySet<string>> {
     const named = new Set<string>();
     for await (const { ids, view } of recordPages(this.#options.replica, refusedCollection))
@@ -169,7 +169,10 @@ export class Collector implements AsyncDisposable {
     this.erasedBlobsLeft = left;
   }
 
-  /** X15. Holds protect this replica's uploads. Those of another one have their records once its requests are over. */
+  /**
+   * How long the bytes of an erased file stay. In a bucket, they may be another replica's new upload, whose record
+   * exists once its request is over.
+   */
   get #erasedKeepMilliseconds(): number {
     const { replica, blobs } = this.#options;
     if (!blobs.isShared) return 0;

@@ -1,5 +1,5 @@
 /**
- * X46. Tells a copy of an erased file from a file that a user has added anew. Both have the same id, so a device names
+ * Tells a copy of an erased file from a file that a user has added anew. Both have the same id, so a device names
  * the last erasure that it knew of when it got the file. No clock of a device has a part in this.
  */
 import { putRecord } from '../access/erasure.ts';
@@ -19,7 +19,10 @@ import type { Replica } from '../replica/replica.ts';
 import { attachmentsCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { UploadPlan } from './resumable-uploads.ts';
 
-/** X48. The tombstone of a late upload keeps the former time, as the unsent writes of devices may need their copies. */
+/**
+ * The time of a file's last erasure. A tombstone that was written again for a late upload keeps the former time, as the
+ * unsent writes of devices may need their copies.
+ */
 export const lastErasureIn = (tombstone: StoredDocument | undefined): Time =>
   tombstone ? Number(valueAt(tombstone.state, ['lastErasure']) ?? valueAt(tombstone.state, ['time'])) : 0;
 
@@ -33,7 +36,7 @@ export function lastErasureOf(reader: DocumentReader, id: string): Time {
 export const isErasedCopy = (reader: DocumentReader, { metadata: { attachment, lastErasure } }: UploadPlan): boolean =>
   !!attachment && !!lastErasure && lastErasureOf(reader, attachment) > Number(lastErasure);
 
-/** X6. The bytes are stored after their record, so an erasure may have come between, here or elsewhere. */
+/** The bytes are stored after their record, so an erasure may have come between, here or elsewhere. */
 export async function noteStoredCopy(replica: Pick<Replica, 'begin' | 'commit'>, id: string): Promise<void> {
   const transaction = replica.begin();
   try {

@@ -1,4 +1,4 @@
-/** The port of uploads that outlive their connection, and the process: docs/internals/resumable-uploads.md. */
+/** The port of uploads that outlive their connection and the process. */
 import type { Readable } from 'node:stream';
 import type { PartialBlob } from './blobs/blobs.ts';
 import type { UploadSession } from './upload-session.ts';

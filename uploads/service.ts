@@ -247,10 +247,10 @@ export class AttachmentService implements Attachments {
     return this.#holds.delete(sha256, keptBefore);
   }
 
-  /** X7. Also deletes what a download has left. @throws {StoreUnavailableError} */
+  /** Also deletes what a download has left. @throws {StoreUnavailableError} */
   async eraseBlob(sha256: string, erasedAtMilliseconds: number): Promise<void> {
     const { blobs } = this.#options;
-    // X18. A restored site erases before this service starts.
+    // The transfer may not run yet: a restored site repeats its erasures before this service starts.
     await this.#started?.transfer?.drop(sha256);
     if ((await blobs.partialSize(sha256)) !== undefined) await (await blobs.openPartial(sha256)).discard();
     if (this.#holds.has(sha256)) throw new StoreUnavailableError('an upload of the erased file is under way');
@@ -262,7 +262,7 @@ export class AttachmentService implements Attachments {
     return this.#options.blobs.isShared;
   }
 
-  /** X7. A resumable upload keeps its file's name, also after its end. */
+  /** A resumable upload keeps its file's name, also after its end. */
   async eraseUploads(isErased: (upload: UploadNotes) => boolean): Promise<void> {
     const { blobs } = this.#options;
     await new FolderUploads(blobs).removeAmong(await blobs.partialNames(), isErased);

@@ -1,4 +1,4 @@
-/** X48, X49. A stranded upload is a user's unused upload for a document that was erased. */
+/** A stranded upload is a user's unused upload for a document that was erased. */
 import { uploadId } from '../access/attachments.ts';
 import { putRecord } from '../access/erasure.ts';
 import { attachmentLimits } from '../common/limits/attachments.ts';
@@ -54,6 +54,6 @@ export function settleStranded(writer: DocumentWriter, upload: string, now: numb
   if (step === 'UNMARK') writer.remove(strandedCollection, upload);
   if (step !== 'DISCARD' || erasure === undefined) return;
   discardUpload(writer, upload, erasure);
-  // V21. The device may renew its upload, so the mark lasts another month.
+  // The device may upload the file again, so the mark lasts another month.
   putRecord(writer, strandedCollection, upload, { erasure });
 }

@@ -1,10 +1,10 @@
 /**
- * Decides what becomes of the records of attachments. docs/internals/unused-attachments.md has the rules.
- * U1. An attachment is unused if no document contains it, not even in a conflict.
- * U2. It expires when it was unused for a week. Until then, a document can take it again.
- * U3. Nobody can put an expired attachment into a document, but a new upload of the file ends this.
- * U4. A month after it has expired, its record is removed. By then, replicas that were cut off have delivered the
- *      documents that they wrote before they knew.
+ * Decides what becomes of the record of an attachment.
+ * 1. It is unused if no document contains it, not even in a conflict.
+ * 2. It expires when it has been unused for a week. Until then, a document can take it again.
+ * 3. Nobody can put an expired attachment into a document, but a new upload of the file makes it usable again.
+ * 4. A month after it has expired, its record is removed. By then, replicas that were cut off have delivered the
+ *    documents that they wrote before they knew.
  */
 
 import { type UnusedMark, unusedCollection, unusedMark } from '../access/unused.ts';
@@ -17,7 +17,7 @@ import { attachmentsCollection } from '../replica/values/collections.ts';
 type Step = 'MARK' | 'UNMARK' | 'EXPIRE' | 'REMOVE';
 
 /**
- * What is due for an attachment's record; undefined if nothing is, or the documents that contain it are unknown (U6).
+ * What is due for an attachment's record; undefined if nothing is, or the documents that contain it are unknown.
  * @param now milliseconds since 1970
  * @param spoke the name of this site, if it is one. S21. What it owes to its hub is in use.
  */
@@ -48,7 +48,10 @@ export function takeStep(writer: DocumentWriter, attachment: string, now: number
 export const isLeftOver = (reader: DocumentReader, note: string): boolean =>
   reader.get(attachmentsCollection, attachmentOfNote(note)) === undefined;
 
-/** S51. A spoke may owe the record, too, of an attachment that a document contains. */
+/**
+ * Whether a note that a spoke owes an attachment can be deleted. It stays while a document contains the attachment, as
+ * the spoke may owe the record too.
+ */
 export function isNeedlessDebt(reader: DocumentReader, note: string): boolean {
   const documents = reader.documentsWith(attachmentOfNote(note));
   if (documents === undefined) return false;
@@ -56,7 +59,7 @@ export function isNeedlessDebt(reader: DocumentReader, note: string): boolean {
   return isLeftOver(reader, note);
 }
 
-/** S21. Whether a note that a document waits for an attachment is over. */
+/** Whether a document has stopped waiting for an attachment from a spoke (S21). */
 export const hasArrived = (reader: DocumentReader, note: string): boolean =>
   debtorOf((collection, id) => reader.get(collection, id)?.state, note) === undefined;
 

@@ -1,6 +1,7 @@
 /**
- * A32. The audience of a document is found from the document: its references are walked once, up to the grants and
- *      claims. A viewer is then tested by a lookup, whatever else that viewer sees.
+ * Finds the audience of a document: the subscribers who may see it. Testing each subscriber's rule would cost time for
+ * every subscriber. So the rule's references are followed once from the document, up to the conditions on memberships
+ * (grants) and claims, and a lookup then tells whether a subscriber meets these.
  */
 
 import { isUnsettled } from '../../replica/crdt/unsettled.ts';
@@ -49,8 +50,9 @@ export class Audiences {
   }
 
   /**
-   * A55. The same audiences for one crowd, kept until a collection that its rules read is written. So colleagues who
-   * join between writes to other collections walk no reference twice. Only for the present version.
+   * The audiences for one crowd (the users whose rules have one form), cached until a collection that its rules read is
+   * written. So users who subscribe between writes to other collections follow no reference twice. It is valid only for
+   * the current version.
    */
   lastingFor(crowd: Crowd): Audiences {
     return lasting.getOrInsertComputed(crowd, () => new Audiences(this.reader, this.#grants));
@@ -103,7 +105,7 @@ export class Audiences {
       case 'certain': {
         const asShown = this.of(crowd, term.term, document);
         if (!isUnsettled(document.state)) return asShown;
-        // R1, R2. A merge only takes viewers away.
+        // The stricter rules for an unsettled document can only take viewers out of the audience (R1, R2).
         return { ...asShown, has: (viewer) => this.#verdicts.allows(viewer.part(term.place), document) };
       }
       case 'join': {

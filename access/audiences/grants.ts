@@ -1,6 +1,6 @@
 /**
- * A31. A grant is the live set of ids for which a principal has a document of their own, such as the workspaces of
- *      their memberships. All rules and subscriptions of the principal share it.
+ * A grant is the set of ids for which a user has a document of their own, such as the workspaces of their memberships.
+ * It is kept up to date, and all rules and subscriptions of the user share it.
  */
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
@@ -76,7 +76,7 @@ export class Grants<Holder> {
     return turns;
   }
 
-  /** P95. After the state was replaced. */
+  /** Reads all grants again, after the replica has replaced its whole state. */
   readAgain(): void {
     for (const grant of this.#byName.values()) {
       this.#clear(grant);

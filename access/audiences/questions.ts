@@ -1,6 +1,6 @@
 /**
- * A33. A read depends on its viewer only through a few questions, each of the form "is the viewer in this audience?".
- *      Viewers who give the same answers find the same.
+ * Decides when two users can share a read. A read depends on its user only through a few questions, each of the form
+ * "may the user see this document?". Users with the same answers get the same result.
  */
 
 import { idPath } from '../../replica/query/filters/fields.ts';
@@ -48,7 +48,7 @@ export function questionsOf(
   const named = terms.flatMap(aboutNamed);
   const isNamed = named.every((audience) => audience !== undefined);
   if (isNamed && audiences.isAllSettled(collection)) return named;
-  // R2. The rule also judges the reference of a second creator, which may be another one.
+  // The rule also tests the reference that a concurrent creator wrote, which may lead to another document (R2).
   const rest = isNamed ? both(unsettled, filter) : filter;
   const matches = fewMatches(reader, collection, rest, mostQuestions);
   return matches && [...(isNamed ? named : []), ...about(matches)];

@@ -1,4 +1,7 @@
-/** Q47. The one watcher through which all subscriptions of a replica hear of writes behind rules and selections. */
+/**
+ * Notifies all subscriptions of a replica of the writes to documents that their rules or nested fields read. Each write
+ * is evaluated once for all of them, so it normally costs nothing for the subscriptions of other tenants.
+ */
 
 import { asError } from '../../common/as-error.ts';
 import { memoized } from '../../common/memoized.ts';

@@ -1,6 +1,6 @@
 /**
- * A30. Splits a rule into a form that many principals share, and the parts that name their claims. The form is walked
- *      once for a document; only the parts are asked of each principal.
+ * Splits a rule into a form that many users share, and the parts that contain each user's claims. The form is evaluated
+ * once for a document, and only the parts are evaluated for each user.
  */
 import { compileFilter, type Predicate } from '../../replica/query/filters/filter.ts';
 import { namesClaim } from '../judgement.ts';

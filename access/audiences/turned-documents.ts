@@ -1,6 +1,7 @@
 /**
- * L73. A write behind a rule's reference changes the audience of documents that do not change themselves. These are
- *      found once for a crowd: from the written documents and the grants that turned, back along the references.
+ * Finds the documents that become visible or hidden without being written, such as the tasks of a project that becomes
+ * private. The search runs once for all users whose rules have one form. It starts at the written documents and the
+ * changed memberships, and follows the rule's references backwards.
  */
 import { isUnsettled } from '../../replica/crdt/unsettled.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
@@ -71,7 +72,7 @@ export class TurnedDocuments {
       if (values === undefined) return undefined;
       if (values.length === 0) continue;
       filters.push({ kind: 'in', path: pathOfJoin(term.join), values });
-      // R2. An index has a document with two creators only under the reference of one.
+      // An index lists a document with two concurrent creators only under one creator's reference (R2).
       if (term.join.kind === 'is') filters.push(unsettled);
     }
     return { kind: 'or', filters };

@@ -1,4 +1,7 @@
-/** The principals who follow a collection, grouped by the form of their rules (A30). */
+/**
+ * The subscribers of a collection, grouped by their read rules. A viewer stands for all principals to whom the rule
+ * says exactly the same. A crowd is all viewers whose rules differ only in claims and memberships.
+ */
 import { invariant } from '../../common/invariant.ts';
 import { idPath } from '../../replica/query/filters/fields.ts';
 import { compileFilter, type Predicate } from '../../replica/query/filters/filter.ts';
@@ -51,7 +54,7 @@ export interface SeenChange {
   readonly id: string;
   /** Undefined if the document did not exist, or fails the test. */
   showing(side: 'before' | 'after', test: Predicate): Showing | undefined;
-  /** L5. */
+  /** The reason that this viewer is given when the document leaves their result. */
   reasonFor(viewer: Viewer): 'REMOVED' | 'EVICTED' | 'LEFT_RESULT' | 'ACCESS_LOST';
 }
 

@@ -1,6 +1,7 @@
 /**
- * A34. A live query under a rule with joins is opened with the viewer's grants as plain ids. So all viewers with equal
- *      grants share its lists of ids (Q44). A viewer whose grants change moves to another, in that transaction's event.
+ * A live query under a rule with joins. It is opened with the user's memberships (grants) replaced by plain ids, so all
+ * users with equal grants share one query. A user whose grants change moves to another query, and gets the difference
+ * in the event of that transaction.
  */
 import { asError } from '../../common/as-error.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -71,7 +72,7 @@ export class GrantedLiveQuery<Change extends Following>
   first(after?: string): LiveEvent<Change> {
     const live = this.#present();
     if (after === undefined) return live.first();
-    // Q45. The grants may have been others at the token's version.
+    // The user's grants may have been different at the token's version, so the resume uses the original rule.
     const { rights, definition } = this.#options;
     live.preferAsBase();
     using own = this.#options.open(sightRules(rights, definition.collection), deaf);

@@ -40,7 +40,10 @@ export const aggregates: LiveKind<LiveAggregateDefinition, GroupsChange> = {
   open: (replica, definition, notify) => replica.liveAggregate(definition, notify),
 };
 
-/** Q100. Call it before a reader follows a collection: its grants are read without a pause, and only once. */
+/**
+ * Waits for the unfinished indexes that a read rule needs. Call it before a subscription starts, because the user's
+ * memberships are then read without a pause.
+ */
 export function* awaitRuleIndexes({ watches: { reader } }: Replica, rights: Rights, collection: string): Steps<void> {
   if (hasLateIndexes(reader)) yield* new Verdicts(reader).awaitIndexes(conditionsOf(sightRules(rights, collection)));
 }
@@ -65,7 +68,10 @@ export const preparedLive = <Definition extends Watched, Change extends Followin
     keep(yield* kind.prepare(replica, yield* granted.resolved(watchingLists(replica, keep))));
   });
 
-/** Tags the tokens (A7), and ends if its listener throws: nothing that a reader does may stop the replica. */
+/**
+ * A live query under a principal's rights. It tags its tokens with these rights (A7). It ends if its listener throws,
+ * so that no subscriber can stop the replica.
+ */
 export class GuardedLiveQuery<Definition extends Watched, Change extends Following>
   implements OpenLiveQuery<Change>, GrantedOptions<Change>
 {
@@ -152,7 +158,7 @@ function joined<Definition extends Watched, Change extends Following>(
     open: (definition, notify) => kind.open(replica, definition, notify),
     read: (find) => atOnce(query.resolved(presentLists(replica, find))),
     watch: (source, changed) => replica.live(source, changed),
-    // The lists say nothing of a document that has left the query (Q44).
+    // The query's lists of ids do not cover a document that has left the query, so the rule is evaluated directly.
     judge: () => {
       let verdicts: Verdicts | undefined;
       return (document) => {

@@ -310,12 +310,18 @@ export class GuardedReplica {
     return after !== undefined && isTokenOf(this.rights, after) ? after : undefined;
   }
 
-  /** V49. Makes a token `known`. The caller has checked that its holder saw the same rows as these rights show. */
+  /**
+   * Tags a token for these rights, so that it can resume. The caller has checked that the token's holder saw the same
+   * rows as these rights show.
+   */
   adopted(token: string): string {
     return retaggedFor(this.rights, token);
   }
 
-  /** Q42. A device that has loaded at another replica can then resume here after a restart. */
+  /**
+   * Starts to store the history of the fields that the collection's rules read. A device that has loaded at another
+   * replica can then resume here after a restart.
+   */
   keepRuleHistory(collection: string): void {
     const rules = sightRules(this.rights, collection);
     const isRestricted = rules.visible !== undefined || rules.masks.length + this.rights.hidden(collection).length > 0;

@@ -1,11 +1,11 @@
 /**
- * Live queries whose definition depends on other documents, because a filter or a rule follows references. The
- * definition has lists of ids that were read at one version. Live queries over the documents that they were read from
- * say when to read them again.
- * A12. So a reader who loses a right through another document loses what it showed.
- * L63. After each transaction the result equals that of a fresh query, and the transaction is one event, also if it
- *      changes documents on both sides of a reference. All results have reached the new version before the first of
- *      them notifies (L12), so whoever hears of it first can look at all.
+ * Live queries that depend on other documents, because their filter or rule follows references. Each such condition is
+ * replaced by a list of ids, read at one version. Inner live queries on the referenced documents report when a list
+ * must be read again. So a user who loses a right through another document loses the documents that it showed (A12).
+ *
+ * After each transaction the result equals that of a fresh query. A transaction is one event, even if it changes
+ * documents on both sides of a reference. All results reach the new version before any of them notifies, so the first
+ * listener can read them all.
  */
 
 import { asError } from '../../common/as-error.ts';
@@ -19,7 +19,7 @@ import type { LiveEvent, OpenLiveQuery } from '../../replica/replica.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import type { ReadFrom } from '../rule-filter.ts';
 
-/** The live query that watches these documents. Its filter may depend on other documents in turn (L71). */
+/** The live query that watches these documents. Its filter may depend on other documents in turn. */
 export const watching = (source: ReadFrom): LiveQueryDefinition => ({
   ...source,
   order: [],
@@ -137,7 +137,10 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     this.#live[Symbol.dispose]();
   }
 
-  /** This reads nothing, or little, where an open live query is equal or differs only in its lists of ids (L71). */
+  /**
+   * Opens the query with the current lists of ids. That is cheap if an open live query is equal, or differs only in
+   * these lists.
+   */
   #open(): { readonly sources: readonly Source[]; readonly live: OpenLiveQuery<Change> } {
     const { read, open, watch } = this.#options;
     const changed = (event: Tokened) => this.#changed(event);
@@ -157,8 +160,9 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
   }
 
   /**
-   * Q45. An event whose `before` is the result at the version of a token; undefined if that is not known. Each source
-   * resumes by itself (L36), which gives the lists of ids at that version. So does the query with these lists.
+   * Returns an event whose `before` is the result at a token's version, or undefined if that result is unknown. Each
+   * inner query resumes by itself (L36), which gives the lists of ids at that version. The outer query then resumes
+   * with these lists.
    */
   #resumed(after: string): LiveEvent<Change> | undefined {
     const { read, open, watch } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * A35. A copy is a live query whose reader asks only which documents came, changed and went. It holds no result: each
- *      write is routed to the viewers of its document. So its size has no limit.
+ * A copy is an unordered live query whose subscriber asks only which documents were added, changed and removed. It
+ * holds no result: each write is routed to the users who may see the document. So a copy's size has no limit.
  */
 import { PayloadTooLargeError } from '../../common/errors.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
@@ -124,24 +124,30 @@ export class LiveCopy implements Follower, Disposable {
     this.#group.byViewer.set(viewer, this.#copies);
   }
 
-  /** L36. The change since the version of a token; undefined if the replica cannot tell (L37). */
+  /** The change since a token's version (L36), or undefined if the replica cannot reconstruct that version. */
   since(token: string): ResultChange | undefined {
     const missed = this.#editsBy(this.#allChangesSince(token));
     return missed && changeOfEdits([missed.edits]);
   }
 
-  /** V120. What may concern the viewer since a token. It serves all copies of that viewer while this one is open. */
+  /**
+   * The writes since a token that may concern this user. The result serves all copies of that user while this copy is
+   * open.
+   */
   missedSince(token: string): MissedChanges {
     return new MissedChanges(this.#replica, this.#copies.viewer, token);
   }
 
-  /** Like `since`, with the former version of each document. It also knows a token before recent history (V121). */
+  /**
+   * Like `since`, with the previous state of each document. It also accepts a token that is older than recent history,
+   * if the user has provably missed nothing before that.
+   */
   editsSince(token: string, missed = this.missedSince(token)): Pick<ViewerCopies, 'edits'> | undefined {
     const concerning = missed.read();
     return this.#editsBy(concerning ?? this.#allChangesSince(token));
   }
 
-  /** A33. True only if both readers have heard of the present version, and see the same of a filter's matches in it. */
+  /** True only if both copies are at the current version, and their users see the same among a filter's matches. */
   seesLike(other: LiveCopy, filter: Filter | undefined): boolean {
     if (!this.#isUpToDate || !other.#isUpToDate) return false;
     const own = this.#copies.viewer;
@@ -162,7 +168,10 @@ export class LiveCopy implements Follower, Disposable {
     return open.has(this) ? outlookOf(viewer, this.#group.name, this.#replica.copyToken) : undefined;
   }
 
-  /** V123. At least the documents in which this copy differs from an outlook of its kind. Undefined above `most`. */
+  /**
+   * The ids of at least the documents in which this copy differs from the copy that `outlook` describes. Returns
+   * undefined if there are more than `most`.
+   */
   idsApartFrom(outlook: Outlook, most: number): ReadonlySet<string> | undefined {
     const { viewer } = this.#copies;
     const { token, grants } = outlook;

@@ -1,4 +1,7 @@
-/** X50. Notices a file that is erased while a document names it. That document does not change, so no edit tells. */
+/**
+ * Notices that a file was erased while a document still references it. That document does not change, so no live query
+ * would report it.
+ */
 import { memoized } from '../../common/memoized.ts';
 import type { Touched, Watch } from '../../replica/query/live/watches.ts';
 import type { Replica } from '../../replica/replica.ts';

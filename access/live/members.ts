@@ -1,8 +1,10 @@
 /**
- * A49. A reader with other rights is a member of a live query for as long as the query's own principal, the host, sees
- *      the same: in the list, and in each read that the query holds.
- * A50. Whatever may tell members from the host is put to all of them, before anybody gets its outcome. Those who
- *      answer otherwise leave, and those among them who answer alike leave together.
+ * Lets users with different rights share one live query. The query runs with the rights of one principal, the host.
+ * Another user is a member for as long as they see the same as the host, in the list and in each of the query's reads
+ * (A8).
+ *
+ * Before anybody gets the outcome of a transaction, an execution or an error, all members are tested. Those who would
+ * get another outcome than the host leave, and those with equal test results leave together.
  */
 import type { Watched } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -166,7 +168,10 @@ export class Members implements Disposable {
     return (member) => (host.wasLike(member.viewerIn(collection), version) ? '' : 'unknown');
   }
 
-  /** L5. Whether members would be told the same reasons. @param statesOf returns all that the reasons depend on */
+  /**
+   * Tests whether members would get the same removal reasons as the host.
+   * @param statesOf returns all document states on which the reasons depend
+   */
   ofRemovals(statesOf: () => readonly StoredDocument[]): Test {
     const { crowd, collection } = this.#list;
     const audienceOf = (state: StoredDocument) => this.#router.present.of(crowd, crowd.form.visible, state);
@@ -242,7 +247,11 @@ export class Members implements Disposable {
     return [...all];
   }
 
-  /** A33. @param questionsOf is called only for a member with other rules. It returns undefined for too many */
+  /**
+   * Tests whether a member is in the same audiences as the host.
+   * @param questionsOf returns these audiences, or undefined if there are too many. It is called only for a member
+   * whose rules differ from the host's
+   */
   #asking(collection: string, questionsOf: () => readonly Audience[] | undefined): Test {
     const host = this.#host.viewerIn(collection);
     let asked: { readonly questions: readonly Audience[] | undefined; readonly answers: string } | undefined;

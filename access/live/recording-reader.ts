@@ -78,7 +78,10 @@ export class RecordingReader extends GuardedReader {
     return this.#one(collection, id, allShown);
   }
 
-  /** A33. A masked field that nobody selects must not make a read personal. */
+  /**
+   * Omits the masked fields that the operation does not select, because their rules would keep users from sharing the
+   * read.
+   */
   override target(collection: string, id: string): StoredDocument | undefined {
     const { mayShow } = this.#recorder;
     const masks = this.rights.masks(collection);

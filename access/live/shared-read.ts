@@ -1,7 +1,8 @@
 /**
- * A watched read, which all subscriptions hold that would find the same (A33).
- * L72. A read is outdated for a viewer by a change of a document that matches its filter and that the viewer sees,
- *      before or after, if the viewer sees a difference. So no event tells of a hidden document or field.
+ * A watched read, shared by all subscriptions that would get the same result from it.
+ *
+ * A write outdates the read for a user only if the document matches the read's filter and is visible to that user
+ * before or after the write, and if the user sees a difference. So no event reveals a hidden document or field.
  */
 import { memoized } from '../../common/memoized.ts';
 import { showsSame } from '../../replica/crdt/document.ts';
@@ -83,10 +84,10 @@ export class SharedRead implements Interest {
     return asked.get(this)?.every((audience) => audience.has(one) === audience.has(other)) ?? false;
   }
 
-  /** A33. Undefined if there are too many. */
+  /** The audiences on which the read's result depends, or undefined if there are too many. */
   questionsAt(present: Audiences): readonly Audience[] | undefined {
     const { hasCursor, unshown, found, filter } = this.read;
-    // A3. A cursor may name a document outside the filter.
+    // A cursor may refer to a document outside the filter, whose visibility also affects the page.
     if (hasCursor) return undefined;
     const { visible, masks } = this.crowd.form;
     const isCount = found.dependsOn === 'number' && !readsMasked(filter, masks);

@@ -1,6 +1,6 @@
 /**
- * The reads of one live query's executions, and for which of its documents they were made.
- * L74. The reads of one live query are limited.
+ * The reads that the executions of one live query have made, each with the result documents for which it was made.
+ * `liveLimits.liveReads` limits how many documents these reads keep in memory.
  */
 import { PayloadTooLargeError, TidelineError } from '../../common/errors.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
@@ -49,7 +49,10 @@ export function heldAs(reads: ReadonlyMap<string, Read>, shared: ReadonlyMap<Rea
 export interface ReadsListener<One extends Owner> {
   /** By name. */
   readonly owners: ReadonlyMap<string, One>;
-  /** Called for each owner of a read that a change outdates. @param isLate it did so before the read was held (L75) */
+  /**
+   * Called for each owner of a read that a write outdates.
+   * @param isLate whether the write came during the execution, before the read was watched
+   */
   outdated(owner: One, isLate: boolean): void;
   /** Called after that, once all live queries have reached the version. */
   changed(): void;
@@ -102,9 +105,10 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
   }
 
   /**
-   * Gives reads the form in which they are held. Hold them in this turn.
-   * L75. New reads are judged by what has changed since their version, as an execution may take several turns.
-   * @param view the version of the reads @param former held reads that may be among them
+   * Converts reads to their shared form. The caller must start watching them in this turn. An execution may take
+   * several turns, so new reads are checked against the writes since their version.
+   * @param view the version of the reads
+   * @param former reads that are already watched, and may be among them
    */
   share(reads: ReadonlyMap<Read, HeldReads>, view: View): { all: Map<Read, SharedRead>; outdated: Set<SharedRead> } {
     const all = new Map<Read, SharedRead>();
@@ -148,7 +152,11 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
     return read.isCurrentFor(this.#holderOf(read.read));
   }
 
-  /** A49. @param list the subscription's own @returns whether the member sees the same, and was added */
+  /**
+   * Adds a member if it sees the same as the host.
+   * @param list the subscription's own list
+   * @returns whether the member was added
+   */
   admit(member: Member, list: Watched): boolean {
     const isLike = member.rights.key === this.#rights.key || this.#membersOf(list).areLike(member, this.#all());
     if (isLike) this.add(member, list);
@@ -161,7 +169,10 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
     else this.#membersOf(list).add(member);
   }
 
-  /** A50. Whether members would have found the same. @param outdated those of the reads that held only at `version` */
+  /**
+   * Returns the tests of whether members would have got the same results from these reads.
+   * @param outdated the reads that were valid only at `version`
+   */
   testsOf(reads: readonly SharedRead[], outdated: ReadonlySet<SharedRead>, version: number): readonly Test[] {
     const { members } = this;
     if (members === undefined) return [];

@@ -1,9 +1,11 @@
 /**
- * The filter of a rule for a live query: it has a list of ids for each join.
- * A14. Live queries watch the documents behind the references. They are read in steps, and then know the present ids in
- *      every turn without a search.
- * Q44. A list has only the ids that the query can meet: those that its filter names, or those that its own documents
- *      refer to, if these are fewer than the reader sees behind two references.
+ * Turns a rule into a filter for a live query, with a list of ids in place of each join.
+ *
+ * Inner live queries watch the referenced documents. Their first read pauses, and from then on they know the current
+ * ids in every turn without a search. So a rule cannot stall the server.
+ *
+ * A list has only the ids that the query can meet: those in its filter, or those to which its own documents refer, if
+ * these are fewer than the user sees behind two references.
  */
 
 import { PayloadTooLargeError } from '../../common/errors.ts';
@@ -83,7 +85,7 @@ class RuleLists {
     const { collection } = join;
     const all = { collection, filter: yield* this.filterOf({ collection, filter: undefined }, join.filter) };
     const isDeep = join.kind === 'is' && joinsOf(join.filter).some(({ kind }) => kind === 'is');
-    // A18. A mask need not name the reader, so the documents that it finds may be those of all tenants.
+    // A mask need not mention the user, so its join may hold for the documents of all tenants.
     if (!(isDeep || isMask) || this.#costOf(all) <= this.#costOf(query))
       return yield* this.#ids(all, (one) => joinedIds(join, one));
     return yield* this.#among(yield* this.#referred(query, pathOfJoin(join)), join);
@@ -96,7 +98,7 @@ class RuleLists {
     if (own !== undefined) return yield* this.#referred({ collection, filter: oneOf(idPath, own) }, path);
     const named = namedIds(filter, path);
     if (named === undefined) return undefined;
-    // R2. The rule also judges the reference of a second creator, which may be another one.
+    // The rule also tests the reference that a concurrent creator wrote, which may lead to another document (R2).
     return [...named, ...(yield* this.#referred({ collection, filter: both(unsettled, oneOf(path, named)) }, path))];
   }
 

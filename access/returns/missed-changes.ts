@@ -1,7 +1,8 @@
 /**
- * The changes since a token that may concern one viewer (V120).
- * V121. Before recent history, the index only tells that a viewer has missed nothing. That holds for a device which was
- *       live until a restart, however old its last event is.
+ * Finds the changes since a token that may concern one user.
+ *
+ * For writes from before recent history, the index can only prove that the user has missed nothing. That suffices for a
+ * device that was connected until a restart, however old its last event is.
  */
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { memoized } from '../../common/memoized.ts';

@@ -1,4 +1,7 @@
-/** All that decides which documents a copy has, and where two copies may differ (V123). */
+/**
+ * An outlook is all that decides which documents a user's copy of a collection has. Two outlooks show where two users'
+ * copies may differ, so that one user's first load can start from the other's rows.
+ */
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
 import { sortStrings } from '../../replica/values/value.ts';
 import type { Grant, GrantTurns } from '../audiences/grants.ts';
@@ -15,7 +18,10 @@ export interface Outlook {
   readonly token: string;
 }
 
-/** Undefined if a grant has too many ids to be kept (A31). @param filter as text */
+/**
+ * The outlook of a user, or undefined if the user has too many memberships to keep in memory.
+ * @param filter the copy's filter, as text
+ */
 export function outlookOf(viewer: Viewer, filter: string, token: string): Outlook | undefined {
   if (viewer.grants.some((grant) => grant !== undefined && grant.counts === undefined)) return undefined;
   const claims = viewer.grants.map((_, place) => viewer.part(place)).filter(isPlain);

@@ -1,6 +1,6 @@
 /**
  * The keys of a document under a rule. A viewer for whom the rule holds has one of them: an id of a grant, or a value
- * of a claim. Unlike an audience (A32), keys need no viewer, so they also serve those who come later.
+ * of a claim. Unlike an audience, keys need no viewer, so they also serve those who come later.
  */
 import { isUnsettled } from '../../replica/crdt/unsettled.ts';
 import { fieldReader } from '../../replica/query/filters/fields.ts';
@@ -70,7 +70,7 @@ export class ReaderKeys {
 
   /** The keys that a term has in this version, with any present or remembered version of the documents behind it. */
   of(term: Term, document: StoredDocument): Keys {
-    // R1, R2. Each viewer judges such a document alone.
+    // An unsettled document must be tested for each user separately, so it concerns everybody (R1, R2).
     if (isUnsettled(document.state)) return [anybody];
     switch (term.kind) {
       case 'and': {

@@ -1,9 +1,11 @@
 /**
- * V120. The documents that were written since a position, filed under the keys of those whom they may concern. One
- *       index serves all viewers of a crowd, so a return costs what its user has missed, not what the site wrote.
- * Why a viewer may ignore the rest: a document has the keys of each of its versions, under each version of the
- * documents behind it. Without a key of the viewer, neither its former nor its present version meets the viewer's
- * rule at the time of the token. So the present version may stand for the former.
+ * Indexes the documents that were written since a position, under the reader keys of the users whom they may concern.
+ * One index serves all users whose rules have one form. So a reconnecting device costs what its user has missed, and
+ * not what the whole site wrote.
+ *
+ * A user may ignore all other documents for this reason: a document has the keys of each of its versions, under each
+ * version of the documents that it references. If none is a key of the user, neither its old nor its current version
+ * met the user's rule at the time of the token. So the current version may stand for the old one.
  */
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { isUnsettled } from '../../replica/crdt/unsettled.ts';

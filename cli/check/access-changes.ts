@@ -1,4 +1,4 @@
-/** A43. Names each change that shows somebody more than before, or that is not proved to show no more. */
+/** Lists each change that shows somebody more than before, or that cannot be proved to show no more. */
 import { type ExposedSink, type Exposure, exposureOf } from '../../access/exposure.ts';
 import { and, everybody, implies, isSignedIn, nobody } from '../../access/formulas.ts';
 import { namesField } from '../../access/guarded-fields.ts';

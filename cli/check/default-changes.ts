@@ -1,4 +1,7 @@
-/** D14. Finds the changes of defaults that older documents read. No schema shows them, and no export. */
+/**
+ * Finds the changed defaults that older documents read as implied values (D14). Neither the schema nor an export shows
+ * such a change.
+ */
 
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { ShownField, ShownFields } from '../../definitions/shown-types.ts';

@@ -1,4 +1,4 @@
-/** A43. Asks a server what it shows to whom. */
+/** Asks a server what it shows to whom. */
 import * as z from 'zod';
 import type { Exposure } from '../../access/exposure.ts';
 import { isRecord } from '../../common/is-record.ts';

@@ -1,5 +1,5 @@
 /**
- * A43. A read rule that stays the same can still show more: if more users may write what it tests, such as memberships,
+ * A read rule that stays the same can still show more: if more users may write what it tests, such as memberships,
  * or if a tested field gets its value in another way.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -109,7 +109,8 @@ function testedIn(condition: Condition | undefined, place: Omit<Tested, 'path'>,
   if (condition.kind !== 'is' && condition.kind !== 'some') return [{ ...place, path: condition.path }];
   const writes: Write[] = ['update'];
   if (isNegated) writes.push('remove');
-  // R3. Nobody can create the document behind an `is` of a hidden document.
+  // Creating a document cannot reveal anything through `is`: no user may take an id that hidden documents refer to
+  // (R3).
   else if (condition.kind === 'some') writes.push('create');
   const behind = { by: place.by, collection: condition.collection, writes };
   const reference =

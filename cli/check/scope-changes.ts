@@ -1,4 +1,4 @@
-/** S54. Tells what a change of the scopes does to running spokes, and to the writes that wait there. */
+/** Tells what a change of the scopes does to running spokes, and to the writes that wait there. */
 import { type DescribedShare, describedScopes } from '../../access/described-scopes.ts';
 import { isRecord } from '../../common/is-record.ts';
 import type { Definitions } from '../../definitions/definitions.ts';

@@ -19,7 +19,7 @@ import { derivedNames, idField, idsField, nestedType, otherName, rootFields } fr
 export interface ShownCollection {
   /** The root field that reads many documents. */
   readonly plural: string;
-  /** V81. Its root fields whose names custom resolvers have taken. */
+  /** The collection's root fields whose names custom resolvers have taken. */
   readonly taken?: readonly string[];
   readonly type: string;
   /** By keypath: `size.width`. */
@@ -85,7 +85,7 @@ function definedIn(schema: GraphQLSchema): readonly ShownCollection[] {
   });
 }
 
-/** Whether a type has a global id. V81. With an `id` of its own, the type of a collection may not implement `Node`. */
+/** Whether a type has a global id. With an `id` of its own, the type of a collection may not implement `Node`. */
 function isNode(type: GraphQLNamedType): boolean {
   if (!isObjectType(type)) return false;
   if (['_id', otherName('derived', 'id')].every((name) => name in type.getFields())) return true;

@@ -76,7 +76,10 @@ async function collectionsWithMigrate(server: Server): Promise<readonly string[]
   return definitionsType.parse(data).collections.flatMap(({ name, definition }) => (definition?.migrate ? name : []));
 }
 
-/** D47 */
+/**
+ * A moved value does not record which field it came from, so the server cannot always follow a later removal of that
+ * field.
+ */
 const clearingWarning = (field: string): string =>
   `migrate clears ${field}, which clients can still write. If an old app removes its value, above all at a server ` +
   'without migrate, the moved value may stay. To avoid that, let migrate keep the field until no client uses it';

@@ -1,4 +1,4 @@
-/** Q86. After a large import, the server has still to finish the indexes that it deferred. */
+/** After a large import, the server has still to finish the indexes that it deferred. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { count } from '../client/progress.ts';

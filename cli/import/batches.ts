@@ -1,7 +1,7 @@
 /**
  * Makes the batches of an import from the items of its file. A large file is sorted by `_id` first, so that the server
- * fills one page of its table after the other, and adds to its indexes at few places.
- * Q82. Each batch says where to continue after it. An import from there leaves out nothing that was not written.
+ * fills one page of its table after the other, and changes its indexes in few places. Each batch says where an
+ * interrupted import resumes after it, so that no unwritten document is left out.
  */
 import { tmpdir } from 'node:os';
 import { commandLimits } from '../../common/limits/commands.ts';

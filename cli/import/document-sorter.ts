@@ -1,6 +1,6 @@
 /**
  * Sorts any number of documents by `_id` in bounded memory: sorted runs go to a temporary file, and are merged.
- * Q81. Documents with the same `_id` keep their order. Those without one of their own come last, in their order.
+ * Documents with the same `_id` keep their order. Those without one of their own come last, in their order.
  * Source: external merge sort, Knuth, The Art of Computer Programming, volume 3, section 5.4.
  */
 

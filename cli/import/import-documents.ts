@@ -141,7 +141,7 @@ function reject({ onRejected }: Import, progress: Progress, rejection: Rejection
 const indexIn = ({ argument = '' }: RefusedError): number =>
   Number(/^documents\.(\d+)(?:\.|$)/.exec(argument)?.[1] ?? -1);
 
-/** An upsert has only this kind of type mismatch (M20). */
+/** An upsert fails with `TYPE_MISMATCH` only if it gives a counter another value. */
 const movedCounter = 'is a counter with another value: give --keep-counters to write the other fields';
 
 /** Without the place in the batch, which means nothing to people: the message is preceded by the line number. */

@@ -1,4 +1,4 @@
-/** S16. `--adopt`, of the commands that start a server. */
+/** `--adopt`, of the commands that start a server. */
 import { Option } from 'commander';
 
 export interface AdoptOptions {

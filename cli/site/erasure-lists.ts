@@ -1,4 +1,4 @@
-/** X17. Reads what was erased: from the records of a site, or from an operator's list. */
+/** Reads what was erased: from the records of a site, or from an operator's list. */
 import { open } from 'node:fs/promises';
 import * as z from 'zod';
 import { ConfigurationError, TidelineError } from '../../common/errors.ts';
@@ -22,7 +22,7 @@ export function erasedIn(records: Records): readonly Erased[] {
   const requests = new Map<string, Erased>();
   for (const { id, state } of records.all(erasuresCollection)) {
     const fields = documentValue(state);
-    // X9. A spoke's part of the hub's erasure names no document, and comes from the hub again.
+    // A spoke's record of its hub's erasure names no document. It is left out, as the hub sends it again (X9).
     if (fields.collection) requests.set(id, erasedOf({ ...fields, erasure: id }));
   }
   const found = [...requests.values()];

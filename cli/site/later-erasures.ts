@@ -1,4 +1,9 @@
-/** X17. Finds the erasures that a backup lacks. docs/guide/backup.md, "Erasures hold". */
+/**
+ * Finds the erasures that a backup lacks. docs/guide/backup.md, "Erasures hold".
+ *
+ * A backup from before an erasure still has the erased data. So a restore lists the erasures of later states of the
+ * site, and the restored site serves nothing until it has repeated them.
+ */
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { asError } from '../../common/as-error.ts';

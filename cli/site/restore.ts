@@ -72,7 +72,7 @@ export async function restore(
     const erasures: LaterErasures = options.skipsErasures
       ? { erased: [], notes: [] }
       : await findLaterErasures({ ...options, place, backup, contents, dataFolder, snapshotBucket, work: folder });
-    // With REDIS_URL, the server moves this embedded site into Redis (P80), so each replica begins with the list.
+    // With REDIS_URL, the server moves this embedded site into Redis, so each replica begins with the list.
     if (isDetached || erasures.erased.length > 0)
       await openEmbedded(folder, contents, async (replica) => {
         if (isDetached) await pauseSinks(replica, configuration);

@@ -111,7 +111,7 @@ export class Adapter {
     apollo.setLink(ApolloLink.from([first, apollo.link]));
   }
 
-  /** W61. Brings a cached query up to date, unless the server cannot be reached. @returns false after another error */
+  /** Brings a cached query up to date, unless the server cannot be reached. @returns false after another error */
   refresh(request: ApolloRequest): Promise<boolean> {
     const { query, variables } = request;
     const fresh = this.#isHydrated(request) || undefined;
@@ -205,7 +205,7 @@ export class Adapter {
   }
 
   /**
-   * What Apollo gets for a result in which the device may lack values (W66). The cache supplies those that it has.
+   * What Apollo gets for a result in which the device may lack values. The cache supplies those that it has.
    * - The policy `all` gets null and an error for each other value.
    * - Otherwise a nullable field is null without an error, for which Apollo would drop all data.
    * - A non-null field leaves its new row out, or else fails the query.
@@ -223,7 +223,9 @@ export class Adapter {
     return hasValues && errors?.every((error) => isHole(error, result)) ? rest : result;
   }
 
-  /** W61. Whether the cache has the query from elsewhere, such as a server's render, and may be ahead of the device. */
+  /**
+   * Whether the cache got the query from elsewhere, such as server-side rendering, and so may be newer than the device.
+   */
   #isHydrated(selection: Selection): boolean {
     return !this.#answered.has(queryKey(selection)) && this.cache.stored(selection).complete;
   }
@@ -326,7 +328,10 @@ export class Adapter {
     }
   }
 
-  /** V25. `resetStore` would fail the queries that are under way, whose callers are owed the next user's result. */
+  /**
+   * Drops the previous user's data (V25). `resetStore` would fail the running queries, whose callers must get the next
+   * user's result.
+   */
   #forget(): void {
     this.#answered.clear();
     this.cache.expire();

@@ -1,4 +1,10 @@
-/** The entry `tideline/apollo`: the device client beneath Apollo Client. docs/internals/apollo.md. */
+/**
+ * The entry `tideline/apollo`: the device client beneath Apollo Client.
+ *
+ * Apollo expects one response for each request. So the adapter answers with a watch's first result, and writes the
+ * later ones into the app's cache. An operation passes the adapter's first link, the code that manages the watches, the
+ * app's links, and then `tidelineLink`, which calls the device client.
+ */
 import type * as Apollo from '@apollo/client';
 import type { OperationClient } from '../client/api/types.ts';
 import { badInput } from '../connection/request-error.ts';

@@ -1,6 +1,6 @@
 /**
  * "Load more" without a field policy. Apollo stores each page under its own arguments, so `fetchMore` alone would show
- * nothing new. The adapter therefore supplies the `updateQuery` that joins the pages of a connection (W62).
+ * nothing new. The adapter therefore supplies the `updateQuery` that joins the pages of a connection.
  * A field policy would not do: it needs the name of each field in advance, and it would also join the pages of an app
  * that shows one page at a time by changing its variable `after`.
  */

@@ -15,7 +15,10 @@ export function installHooks(apollo: ApolloClient, adapter: Adapter): void {
   hookWatchQuery(apollo, adapter);
 }
 
-/** V25, W59. The cache answers synchronously, and asks nobody first. */
+/**
+ * Wraps the cache's reads, which are synchronous and pass no link. They must return neither a previous user's data
+ * (V25) nor a write that repeats a live result.
+ */
 function hookReads({ cache }: ApolloClient, adapter: Adapter): void {
   const read = cache.read.bind(cache);
   Object.assign(cache, {
@@ -37,7 +40,10 @@ function hookReads({ cache }: ApolloClient, adapter: Adapter): void {
   });
 }
 
-/** W61. The cache is current only for mounted queries. A link hears neither of a hit, nor of the fetch policy. */
+/**
+ * Wraps `query` to update a cached result first, because only mounted queries are kept live. A link learns neither of a
+ * cache hit nor of the fetch policy.
+ */
 function hookQuery(apollo: ApolloClient, adapter: Adapter): void {
   const query = apollo.query.bind(apollo);
   async function hooked(given: ApolloClient.QueryOptions) {
@@ -62,7 +68,8 @@ function hookWatchQuery(apollo: ApolloClient, adapter: Adapter): void {
   const watchQuery = apollo.watchQuery.bind(apollo);
   function hooked(options: ApolloClient.WatchQueryOptions) {
     const policy = options.initialFetchPolicy ?? apollo.defaultOptions.watchQuery?.fetchPolicy ?? 'cache-first';
-    // W61. `useLazyQuery` gives a promise, like `query`. In Apollo 3 it looks like a skipped query, and so stays.
+    // `useLazyQuery` returns a promise, so its result must be current, like that of `query`. In Apollo 3 it cannot be
+    // told from a skipped query, and is left alone.
     const isLazy = options.fetchPolicy === 'standby' && 'initialFetchPolicy' in options && !('skip' in options);
     const asksClient = isLazy && policy === 'cache-first' && !adapter.isVersion3;
     const observable = watchQuery(options);
@@ -79,8 +86,8 @@ function hookWatchQuery(apollo: ApolloClient, adapter: Adapter): void {
 }
 
 /**
- * The adapter joins live pages anew at each change, so it needs each page's list and `updateQuery`. A link learns
- * neither (W62).
+ * Wraps `fetchMore`. The adapter joins live pages again at each change, so it needs each page's list and `updateQuery`.
+ * A link learns neither.
  */
 function hookFetchMore(apollo: ApolloClient, { queries, mounted, cache }: Adapter, observable: ObservableQuery): void {
   const fetchMore = observable.fetchMore.bind(observable);
@@ -112,7 +119,7 @@ function hookFetchMore(apollo: ApolloClient, { queries, mounted, cache }: Adapte
       isCollectedByApp ? previous : joiner?.merge(previous, page);
     const merge = options.updateQuery ?? (joiner && join);
     const { userChanges } = queries;
-    // V25. The list that the page continues has gone with its user.
+    // After a change of user, the list that the page continues is gone (V25).
     const updateQuery: typeof merge = (previous, page) =>
       userChanges === queries.userChanges ? merge?.(previous, page) : previous;
     const hinted = withHints(context, { isLenient: true, isPage: true, errorPolicy: options.errorPolicy });
@@ -134,9 +141,11 @@ function hookFetchMore(apollo: ApolloClient, { queries, mounted, cache }: Adapte
 }
 
 /**
- * Apollo does not say when a query is mounted, and no link hears of a query that the cache answers.
- * V1. In Apollo 4, `useQuery` pipes its results through a microtask. If another hook heard of a write before that
- *     microtask is queued, React would show half a transaction.
+ * Wraps an observable's `subscribe` and `pipe`. Apollo does not report when a query is mounted, and no link sees a
+ * query that the cache answers.
+ *
+ * In Apollo 4, `useQuery` pipes its results through a microtask. If another hook were notified of a write before that
+ * microtask is queued, React would show half of a transaction (V1).
  */
 function hookObservers({ cache, mounted, isVersion3 }: Adapter, observable: ObservableQuery): void {
   const followed = (subscribe: ObservableQuery['subscribe']) =>

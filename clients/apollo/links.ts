@@ -1,5 +1,5 @@
 /**
- * W58. The app's links stand between the adapter and the device client. A watch is one operation with many results, so
+ * The app's links stand between the adapter and the device client. A watch is one operation with many results, so
  * a link that changes variables or results treats a live result like a first result.
  */
 import type * as Apollo from '@apollo/client';

@@ -1,8 +1,9 @@
 /**
- * Writes the results of the live queries into the app's own cache, to which others write too.
- * W59. Another write stays until the query's next result, unless it is an echo: a late result or an `update` function
- *      that repeats what the query shows already. The query never shows an echo, and the cache is repaired.
- * W60. An optimistic response shows in a query unless the mutation's own effect does.
+ * Writes the results of live queries into the app's own cache, to which the app and Apollo write too.
+ *
+ * Another write stays visible until the query's next result, unless it is an echo: a late result or an `update`
+ * function that repeats what the query already shows. The query never shows an echo, and the cache is repaired. An
+ * optimistic response shows in a query only until the mutation's real effect does.
  */
 import type { ApolloCache, ApolloClient, Cache, InMemoryCache } from '@apollo/client';
 import { parse } from 'graphql';
@@ -90,7 +91,9 @@ export class LiveCache {
     for (const type of typesWithoutIdentity) policies?.addTypePolicies({ [type]: { keyFields: false } });
   }
 
-  /** V25. The former user's data show to no reader. A write that is under way builds on them. */
+  /**
+   * Whether the cache holds a previous user's data, which no read may return (V25). A running write still needs them.
+   */
   get isHidden(): boolean {
     return !this.#isWriting && this.#queries.isOutdated();
   }

@@ -92,13 +92,13 @@ export class MountedQueries {
       this.#mountedByKey.delete(key);
       mounted.release?.();
     }
-    // W61. Queries share objects, so any older result could replace hydrated data.
+    // Queries share objects in the cache, so an older result of any query could replace hydrated data.
     const isHydrating = observablesByKey.size > 0 && active.some(this.#isHydrated);
     for (const [key, observables] of observablesByKey) this.#mount(key, observables, isHydrating);
     if (this.#observed('all').length > 0) this.#updateLater();
   }
 
-  /** W62. An app may put the next cursor into the query's own variables. The query then stays with its list. */
+  /** An app may put the next cursor into the query's own variables. The query then stays with its list. */
   #keyOf(observable: ObservableQuery): string {
     const own = queryKey(observable);
     const former = this.#keysByObservable.get(observable);

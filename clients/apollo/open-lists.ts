@@ -1,4 +1,4 @@
-/** W63. Finds the lists to which the app adds rows. Any other list keeps its size, like the top ten of a table. */
+/** Finds the lists to which the app adds rows. Any other list keeps its size, like the top ten of a table. */
 import { idOf, partsOf } from '../libraries/data.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
 import { identityOf, isRows, resized, rowsAt, type Size, sizesOf } from '../libraries/sizes.ts';

@@ -305,8 +305,8 @@ export class DeviceClient {
   }
 
   /**
-   * A token may be missing only because the app could not fetch it. So a mutation that fails or finds nothing without
-   * a token is kept for the user who was signed in last, who can retry it (V26).
+   * An access token may be missing only because the app could not fetch it. So a mutation that fails or finds nothing
+   * without a token is kept for the user who was signed in last, who can retry it.
    */
   async #mutate(operation: Operation, options: OperationOptions | undefined): Promise<Result> {
     const former = this.#user.lastSignedIn;

@@ -1,4 +1,4 @@
-/** `tideline/client/early`: the same client, which shows first answers before its engine has loaded (V190). */
+/** `tideline/client/early`: the same client, which shows first answers before its engine has loaded. */
 
 import type { AnyCollections } from './api/collection-types.ts';
 import type { Client, ClientOptions } from './api/types.ts';

@@ -97,7 +97,7 @@ export class BaseConnection {
   /** Of all collections and texts of the connection together. */
   readonly status: Store<SyncStatus> = statusOf(this);
   readonly fetch: Fetch;
-  /** S65. Whether the client can go on at a site that lacks writes of another linked site. */
+  /** Whether the client can go on at a site that lacks writes of another linked site. */
   isRoaming = false;
   routing: SiteRouting | undefined;
   readonly #cookies: CookieFollower | undefined;
@@ -251,7 +251,7 @@ export class BaseConnection {
       let renewed: AbortSignal | undefined;
       try {
         const signedIn = await this.#users.lookFor({ user: options.user, presumed: user ?? former, signal });
-        // W38. The first look has failed, so either user may have made the request.
+        // The first call of `accessToken` failed, so the previous or the current user may have made the request.
         const isInDoubt = user === undefined && attempt > 0 && !hasLooked;
         if (isInDoubt && isSomebody(former) && signedIn.user !== former) throw unknownMaker();
         hasLooked = true;
@@ -297,7 +297,7 @@ export class BaseConnection {
         if (isSent) failed?.(error, attempt);
         if (error instanceof SilenceError) {
           if (error.hasStalled) stalls += 1;
-          // W51. The silence has been the pause.
+          // The request has already waited out its timeout, so the retry needs no backoff.
           continue;
         }
       }

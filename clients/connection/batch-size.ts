@@ -1,7 +1,7 @@
 /**
- * W52. How many bytes of operations, or of a file, share a request. Pure.
- * A batch begins small, and then has what the line moves in a few seconds. A batch without an answer may be too large
- * for the line or for a firewall, so the next has half its size, and the size then grows slowly.
+ * Chooses how many bytes of operations, or of a file, one request carries. Pure. A batch begins small, and then has
+ * what the network transfers in a few seconds. A batch without an answer may be too large for the network or for a
+ * firewall, so the next has half its size, and the size then grows slowly.
  */
 import { lineLimits } from '../../common/limits/lines.ts';
 

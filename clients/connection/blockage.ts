@@ -1,9 +1,10 @@
 /**
- * W53. Finds out whether the network fails one request and passes others. Small _controls_ go beside its attempts.
+ * Finds out whether the network blocks one request and passes others, as a firewall may. Small harmless requests, the
+ * controls, are sent beside its attempts.
  *
- * Why not count failures: a flaky line or a bad replica fails any request many times in a row, sooner or later. But it
- * fails controls just as often. So a request is blocked only if chance cannot explain why all of its attempts are among
- * the failures. This is Fisher's exact test.
+ * Counting failures would not do: a flaky network or a bad replica sooner or later fails any request many times in a
+ * row. But it fails controls just as often. So a request is blocked only if chance cannot explain why all of its
+ * attempts are among the failures. This is Fisher's exact test.
  */
 import { lineLimits } from '../../common/limits/lines.ts';
 import { BlockedError, finalErrors, RequestError, temporaryErrors } from './request-error.ts';

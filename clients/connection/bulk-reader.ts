@@ -1,4 +1,4 @@
-/** V46. Reads the frames of a bulk response. fflate inflates them, as React Native has no DecompressionStream. */
+/** Reads the frames of a bulk response. fflate inflates them, as React Native has no DecompressionStream. */
 import { inflateSync, strFromU8 } from 'fflate/browser';
 import { frameHeadBytes, gap, nextDictionary, signature } from '../../common/bulk-format.ts';
 import { bulkLimits } from '../../common/limits/bulk.ts';

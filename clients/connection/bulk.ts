@@ -1,4 +1,4 @@
-/** V46. One run of a subscription over a request of its own, whose results come as compressed frames. */
+/** One run of a subscription over a request of its own, whose results come as compressed frames. */
 import { bulkType } from '../../common/bulk-format.ts';
 import { bulkLimits } from '../../common/limits/bulk.ts';
 import { lineLimits } from '../../common/limits/lines.ts';

@@ -1,4 +1,4 @@
-/** A connection that has all its code. The device client brings that of the socket with its second chunk (V98). */
+/** A connection that includes the code for sockets. The device client loads that code later, with its second chunk. */
 import { BaseConnection, type ConnectionOptions } from './base-connection.ts';
 import { badInput } from './request-error.ts';
 import * as sockets from './sockets.ts';

@@ -1,4 +1,4 @@
-/** W12, W41. The clocks of a device, and how far they were from the site's at the last contact. */
+/** W41. The clocks of a device, and how far they were from the site's at the last contact. */
 import { memoized } from '../../common/memoized.ts';
 import { type Measurement, type Moment, offsetOf } from './moments.ts';
 import { newKey } from './random.ts';

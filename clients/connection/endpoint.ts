@@ -113,8 +113,8 @@ export class Endpoint {
   }
 
   /**
-   * W51. A probe to another origin must need no preflight. Chromium does not abort a preflight with its request, so six
-   * probes in a dead spot would hold all its connections.
+   * Sends a probe. One to another origin must need no CORS preflight: Chromium does not abort a preflight with its
+   * request, so six probes during an outage would occupy all its connections.
    */
   #probeLine(signal: AbortSignal): Promise<Response> {
     const url = this.address;

@@ -41,7 +41,7 @@ export interface Exchange extends Post {
   /** A member that Tideline's answer has, if that is known. */
   readonly member?: string | undefined;
   readonly expectation: Expectation;
-  /** W53. Whether other requests pass, so that a failure of this request says nothing about the line. */
+  /** Whether other requests succeed, so that a failure of this request says nothing about the network. */
   readonly failsAlone?: (() => boolean) | undefined;
 }
 

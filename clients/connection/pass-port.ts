@@ -1,4 +1,4 @@
-/** S76. What a connection's sockets ask about offline passes. Only the device client has them. */
+/** What a connection's sockets ask about offline passes. Only the device client has them. */
 
 export interface PassUser {
   /** @returns the app's token, or its user's pass if the site at this address needs that */

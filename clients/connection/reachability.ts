@@ -1,6 +1,6 @@
 /**
- * W26. Whether the server answers. A browser that says it is online may be behind a captive portal, so only an answer
- * of Tideline counts. One that says it is offline has lost what was under way.
+ * Tracks whether the server answers. A browser that says it is online may be behind a captive portal, so only a
+ * response from Tideline counts. If the browser says that it is offline, its running requests are lost.
  */
 
 export class Reachability {

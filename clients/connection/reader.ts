@@ -1,11 +1,12 @@
 /**
- * Follows a collection for a client that keeps a copy of it.
- * W20. It reads pages of `changes` from the copy's token, and then resumes a live query from the last page's token.
- *      It does the same after each lost connection. So no row travels twice, and a load that was cut goes on.
- * W22. It reports how many rows have arrived, and the total of a load that takes several pages.
- * W23. It ends with an error that the server gives for good.
- * W21. Each page is handed over as it comes. But if the server begins anew, a client that has rows keeps them until the
- *      new ones are complete.
+ * Keeps an adapter's copy of a collection up to date.
+ *
+ * It reads pages of `changes` from the copy's token, and then resumes a live query from the last page's token. It does
+ * the same after each lost connection, so no row travels twice, and an interrupted load continues. It reports the
+ * load's progress, and ends if the server gives a permanent error.
+ *
+ * Each page is handed over as it arrives. But if the server restarts the copy, a client that has rows keeps them until
+ * the new ones are complete.
  */
 
 import { ignore } from '../../common/ignore.ts';

@@ -1,4 +1,4 @@
-/** W15. The writes that the server has refused for good. The app is shown each until it dismisses it. */
+/** The writes that the server has refused for good. The app is shown each until it dismisses it. */
 import { type GraphQLAnswerError, RequestError } from './request-error.ts';
 import type { RefusedRow, RefusedWrite, Status } from './status.ts';
 
@@ -12,7 +12,10 @@ interface PushedState {
   readonly _deleted?: boolean;
 }
 
-/** X51. The details of the error that calls a document erased. The server may add it to another refusal. */
+/**
+ * The details of the error that says that a document is erased. The server may add that error to a refusal for another
+ * reason.
+ */
 export const erasureIn = (errors: readonly GraphQLAnswerError[] = []): GraphQLAnswerError['extensions'] =>
   errors.filter(({ extensions }) => extensions?.erased).pop()?.extensions;
 
@@ -20,7 +23,7 @@ export const erasureIn = (errors: readonly GraphQLAnswerError[] = []): GraphQLAn
 export const isErasedIn = (errors: readonly GraphQLAnswerError[], id: string): boolean =>
   errors.some(({ message, extensions }) => extensions?.erased && message.includes(`document ${JSON.stringify(id)}`));
 
-/** X45. A pushed row of an erased document keeps only its id. */
+/** A pushed row of an erased document keeps only its id. */
 export function unlessErased<Row extends { readonly newDocumentState: PushedState }>(
   row: Row,
   { errors }: RequestError,

@@ -69,7 +69,7 @@ export function tokenOfError(error: unknown): string | undefined {
   return typeof token === 'string' ? token : undefined;
 }
 
-/** S65. What a site lacks for a mutation, because only a linked site has it: `version` or `document`. */
+/** What a site lacks for a mutation, because only a linked site has it: `version` or `document`. */
 export const lackIn = (errors: readonly GraphQLAnswerError[] | undefined): unknown => errors?.[0]?.extensions?.lacks;
 
 /** Whether the server failed at this request. A custom resolver that throws does so each time. */

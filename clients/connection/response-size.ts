@@ -1,6 +1,7 @@
 /**
- * V48. The size of the bulk response to ask for. A proxy or a `fetch` that buffers is silent until the response is
- * whole, so the size follows the longest silence. On a line that streams, that is a round trip, so the size grows.
+ * Chooses the size of the bulk response to ask for. A proxy or a `fetch` that buffers is silent until the response is
+ * complete, which looks like a dead connection, so the size follows the longest silence. If responses stream, that
+ * silence is one round trip, so the size grows.
  */
 import { bulkLimits } from '../../common/limits/bulk.ts';
 

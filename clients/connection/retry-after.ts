@@ -1,7 +1,7 @@
-/** W24. A server that asks a client to wait is left alone for so long. */
+/** Delays requests for as long as the server asks with `Retry-After`. */
 import { RequestError, temporaryErrors, type Waiting } from './request-error.ts';
 
-/** W25. Milliseconds after which an app is told why it gets no answer. */
+/** Milliseconds after which an app is told why it gets no answer. */
 export const longestQuietWait = 10_000;
 
 /** A wrong header of a proxy stops a page for no longer, in seconds. */
@@ -111,9 +111,9 @@ export async function sleep(until: number, ...signals: readonly (AbortSignal | u
 }
 
 /**
- * W25. For a load that has nothing to show yet: reports that the server does not answer, unless it is told of an answer
- * or of another cause in time.
- * @returns the function to call then
+ * For a load that has nothing to show yet: reports that the server does not answer, unless an answer or another error
+ * comes in time.
+ * @returns the function to call when one does
  */
 export function expectAnswer(waiting: Waiting, signal: AbortSignal): () => void {
   const problem = `the server has not answered for ${longestQuietWait / 1_000} s: check the network and the option url`;

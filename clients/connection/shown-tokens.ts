@@ -1,4 +1,7 @@
-/** A24. How far each collection of a connection is. A removal names these, as it may take other collections' rows. */
+/**
+ * The token at which each collection of a connection is shown. A removal sends them all, because it may cascade to the
+ * rows of other collections, and must delete only what its user has seen.
+ */
 
 /** As many as the server takes. */
 export const mostSeen = 32;

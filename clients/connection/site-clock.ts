@@ -33,7 +33,10 @@ export class SiteClock {
     });
   }
 
-  /** W12. The site's time at a time of this device. @param moment of that time; released clients stored none */
+  /**
+   * Converts a time of this device to the server's clock.
+   * @param moment the clock readings at that time; missing in the writes that early releases stored
+   */
   corrected(time: number, moment?: EditMoment): number {
     const measured = this.#reading?.measured ?? this.#device.measured.get();
     const now = this.#device.now();

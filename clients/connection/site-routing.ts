@@ -1,4 +1,4 @@
-/** V183. Takes an operation to the site that has its documents. Only a client with a list of addresses has this. */
+/** Takes an operation to the site that has its documents. Only a client with a list of addresses has this. */
 import type { RequestError } from './request-error.ts';
 
 export interface SiteRouting {

@@ -92,7 +92,8 @@ export class Socket {
       };
       const end = (error?: RequestError) => {
         leave();
-        // A35. A reader gets its next token from the pages that it reads before each attempt.
+        // The result was too large for one event. A caller that reads pages of `changes` before each attempt can go on
+        // from there.
         const resumes = readsPages && error?.errors[0]?.extensions?.resumeFrom === 'changes';
         if (error === undefined || error.isTemporary || resumes) resolve(error);
         else reject(error);
@@ -222,7 +223,7 @@ export class Socket {
 
 function errorOf({ code, reason, refusal }: Ending, wasOpen: boolean): RequestError | undefined {
   if (code === CloseCode.BadRequest) return new RequestError(finalErrors('BAD_REQUEST', reason));
-  // W28. A token that expires while the wire is open is no error: the next attempt may have a new token.
+  // An access token that expires while the socket is open is no error: the next attempt may have a new token.
   if (code === CloseCode.Unauthorized || (code === CloseCode.Forbidden && !wasOpen))
     return new BlockedError(finalErrors('UNAUTHENTICATED', reason));
   return refusal && new WireRefusedError(temporaryErrors(refusal.code, refusal.message), refusal.retryAfterSeconds);

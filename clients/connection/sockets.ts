@@ -41,7 +41,7 @@ export class Sockets {
     this.#options = options;
     this.#opened = opened;
     this.#dialer = new Dialer(options);
-    // W47. A dead spot that has swallowed an answer has probably swallowed the wire, too.
+    // An outage that has lost a response has probably cut the socket too.
     options.endpoint.watchdog.stalls.subscribe(() => this.present?.check());
   }
 
@@ -82,7 +82,7 @@ export class Sockets {
     return this.present?.send<Data>({ query, variables: jsonFieldsOf(variables, ['variables']) }, signal);
   }
 
-  /** W28. The server keeps the claims that opened a socket, so other claims need another. */
+  /** The server keeps the claims with which a socket was opened, so other claims need a new socket. */
   useClaims(claims: string | undefined): void {
     if (this.#claims !== undefined && this.#claims !== claims) this.close();
     else if (this.#hasNeedlessPass()) this.close();

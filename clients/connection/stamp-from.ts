@@ -1,4 +1,4 @@
-/** Makes a stamp from a time. The device client needs that only in its second chunk, so it has a module (V98). */
+/** Makes an idempotency stamp from a time. It is a separate module so that the device client's first chunk omits it. */
 
 /** How far a device's clock may be ahead of the site's, if a stamp must be made from it. */
 const margin = 3_600_000;

@@ -153,7 +153,10 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
   }
 }
 
-/** W35. Unstored writes are at risk, but they need their user to be sent at all. So neither error hides the other. */
+/**
+ * Chooses the error that the status shows. Unstored writes are at risk, but they cannot be sent without their user. So
+ * neither a storage error nor a missing sign-in hides the other.
+ */
 function mostUrgent(all: readonly RequestError[], former: RequestError | undefined): RequestError | undefined {
   const isOfStorage = ({ extensions }: RequestError['errors'][number]) => extensions?.code === 'STORAGE_FAILED';
   const ofUser = all.find(({ code }) => code === 'UNAUTHENTICATED');

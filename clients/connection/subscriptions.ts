@@ -33,7 +33,7 @@ export interface FollowOptions extends Patient, ReadOptions {
   readonly members?: () => object;
 }
 
-/** V98. The module sockets.ts, which may come later. */
+/** The module sockets.ts, which may be loaded later. */
 export interface SocketCode {
   readonly loaded: { readonly Sockets: typeof Sockets } | undefined;
   /** @throws {RequestError} */
@@ -115,9 +115,9 @@ export class Subscriptions {
   }
 
   /**
-   * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that
-   * of a write. Rule L32 of docs/internals/live-queries.md: all subscriptions of a socket see transactions in the
-   * same order. So an event of one more subscription that shows this state comes after theirs.
+   * Resolves once the current user's live queries show the version of a token, for example that of a write. All
+   * subscriptions of a socket get transactions in the same order (L32). So one more subscription's event for that
+   * version arrives after theirs.
    */
   async shown(token: string, signal?: AbortSignal): Promise<void> {
     const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);
@@ -150,7 +150,7 @@ export class Subscriptions {
     return await this.#sockets?.send<Data>(query, variables, signal);
   }
 
-  /** W47. The server answers again, so subscriptions that have found no wire try at once. */
+  /** Ends the backoff of the subscriptions that could not connect, because the server answers again. */
   hurry(): void {
     for (const paused of this.#unconnected) paused.abort();
   }

@@ -100,9 +100,10 @@ export class Users {
   }
 
   /**
-   * W38. A look for one attempt of a request. If `accessToken` throws, the last token of the request's user stands in.
-   * If it hangs, a later look does.
-   * @throws what `look` throws @throws the signal's reason
+   * Calls `accessToken` for one attempt of a request. If the call throws, the last token of the request's user is used.
+   * If it hangs, the result of a later call is used.
+   * @throws what `look` throws
+   * @throws the signal's reason
    */
   async lookFor({ user, presumed = user, signal }: RequestLook): Promise<SignedIn> {
     const look = this.#begin();
@@ -128,7 +129,10 @@ export class Users {
     }).finally(() => done.abort());
   }
 
-  /** V25. For a synchronous cache. Listeners hear of another user afterwards, as React may be rendering. */
+  /**
+   * Checks the user without waiting, for a synchronous cache (V25). Listeners are notified of a new user later, because
+   * React may be rendering.
+   */
   glance(): Glance {
     const latest = this.#latest;
     if (latest === undefined || this.#isAsync) return 'unknown';

@@ -1,8 +1,9 @@
 /**
- * Tells a slow request from a dead request. `fetch` shows no progress of an upload, so both are silent.
- * W50. Each byte of an answer is progress. A deadline is for silence, and grows with the body and after each stall.
- * W51. A silent request gets probes beside it. If probes vanish and a later probe passes, the line had a dead spot,
- *      and the request is cut at once.
+ * Tells a slow request from a dead one. `fetch` reports no progress of an upload, so both are silent.
+ *
+ * The timeout measures silence: each byte of a response restarts it. It grows with the request's body, and after each
+ * stall. While a request is silent, probes are sent beside it. If probes get lost and a later one passes, the network
+ * has dropped traffic for a while, so the request is aborted at once.
  */
 import { lineLimits } from '../../common/limits/lines.ts';
 import { type Probe, Prober } from './prober.ts';
@@ -106,7 +107,10 @@ export class Watchdog {
     return request;
   }
 
-  /** W47. The caller waits for a message on a wire until the signal ends. Silence of an idle line counts as a stall. */
+  /**
+   * Call this while waiting for a message on a socket, until the signal ends. Silence on an otherwise idle network then
+   * counts as a stall.
+   */
   async expectMessage(signal: AbortSignal): Promise<void> {
     const since = performance.now();
     await sleep(since + quietMilliseconds, signal);

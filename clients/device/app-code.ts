@@ -1,4 +1,7 @@
-/** V78. Calls the app's own code, which may throw anything, and may catch what the engine throws through its tools. */
+/**
+ * Calls the app's own resolvers, which may throw anything. A resolver may also catch the error by which a tool reports
+ * missing rows or a pause. That error is then thrown again, so a `catch` cannot turn it into a wrong answer.
+ */
 import { hiddenMessage, TidelineError } from '../../common/errors.ts';
 import type { SharedReader } from '../../resolvers/shared-context.ts';
 import { isPlainError } from '../../resolvers/typed/plain-errors.ts';

@@ -1,4 +1,8 @@
-/** V11. Decides whether the device has all documents that a read may find. docs/internals/device-engine.md. */
+/**
+ * Decides whether the device has all documents that a read may find (V11). The read is covered if its filter implies
+ * those of the scopes, if it asks for ids or unique values that the device has, or if it asks for the documents that
+ * reference a new id which a queued mutation has generated.
+ */
 import { coerceInputValue } from 'graphql';
 import type { ReadFrom } from '../../access/rule-filter.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
@@ -113,7 +117,9 @@ export class Coverage {
     });
   }
 
-  /** V66. A proof takes the declared scopes, and the members of one family. */
+  /**
+   * Whether the scopes cover a read. One proof combines the declared scopes with the derived scopes of only one family.
+   */
   covers(collection: string, filter: Filter | undefined, evidence: Evidence): boolean {
     const isEnough = (family: LoadedFamily) => {
       const whole = family.namedIn(filter).filter((member) => !hasEdge(member, evidence));
@@ -123,7 +129,7 @@ export class Coverage {
     return this.#familiesOf(collection).some(isEnough) || this.#isHeld(collection, filter, evidence);
   }
 
-  /** V161. Whether rows hold all the unique values that a read names outside the declared scopes. */
+  /** Whether the device has a row for each unique value that a read asks for outside the declared scopes. */
   #isHeld(collection: string, filter: Filter | undefined, evidence: Evidence): boolean {
     const keys = this.#api.definitions.get(collection)?.uniqueKeys ?? [];
     const holders = (named: Filter) => evidence.holders?.(collection, named) ?? [];
@@ -156,7 +162,7 @@ export class Coverage {
     }
   }
 
-  /** The derived scopes that would cover a read if its range had not moved, as `lt: $now` does with time (V88). */
+  /** The derived scopes that would cover a read if its range had not moved, as `lt: $now` does with time. */
   *overlaps(collection: string, filter: Filter | undefined, evidence: Evidence): Generator<Overlap> {
     const bounds = boundsOf(filter);
     const isOverlapping = (family: LoadedFamily) => family.bounds.length > 0 && !areApart(family.bounds, bounds, true);

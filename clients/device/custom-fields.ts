@@ -1,4 +1,6 @@
-/** V77. Binds the app's own fields: those that the server and the page share, and those that show a property. */
+/**
+ * Binds the app's own fields: those with a resolver that both server and device run, and those that return a property.
+ */
 import {
   type GraphQLArgument,
   type GraphQLField,
@@ -52,7 +54,10 @@ export function pageResolver({ resolvers: ofPage }: Api, type: string, field: st
   return fields && Object.hasOwn(fields, field) ? Reflect.get(fields, field) : undefined;
 }
 
-/** V79. Why the device cannot give a resolver the server's arguments, or show its result as the server would. */
+/**
+ * Finds a type in a field's arguments or result whose code only the server has, so that the server must answer the
+ * field.
+ */
 export function foreignTypeIn(field: Field): NotSyncedError | undefined {
   const members = new Set<Field | GraphQLArgument | GraphQLInputField>([field, ...field.args]);
   for (const member of members) {

@@ -23,11 +23,11 @@ export interface LocalRequest {
   readonly document: DocumentNode;
   readonly operationName?: string | undefined;
   readonly variables: Variables;
-  /** V83. For the holes of a query. */
+  /** The server's last values for the fields of the query that the device cannot compute. */
   readonly values?: ServerValues | undefined;
   /**
-   * Whether the rows on the device fill the other holes (V88). `lists` leaves out single documents and scalars.
-   * `ranges` fills only a list whose range overlaps one that the device has.
+   * Whether the rows on the device fill the remaining holes, although rows may be missing. `lists` leaves out single
+   * documents and scalars. `ranges` fills only a list whose range overlaps one that the device has.
    */
   readonly partial?: boolean | 'lists' | 'ranges' | undefined;
   /** Whether a hole is marked `nonNull` even if an unsent write has caused it. */
@@ -42,7 +42,7 @@ export interface LocalRequest {
 export interface LoadedScope {
   /** Tells the scope from all others. Without it, its place among them does. */
   readonly key?: string;
-  /** V64. Set if `autoSync` has asked for the scope. */
+  /** Set if `autoSync` has derived the scope from queries. */
   readonly isDerived?: true | undefined;
   readonly collection: string;
   /** The typed filter, as JSON. */
@@ -80,7 +80,7 @@ export interface QueuedOperation extends LocalRequest {
   readonly files?: Readonly<Record<string, RecordFields>> | undefined;
 }
 
-/** V23. The documents that an operation touches, each as its collection and id. */
+/** The documents that an operation touches, each as its collection and id. */
 export interface Footprint {
   /** What it writes. */
   readonly changes: readonly string[];
@@ -103,7 +103,7 @@ export interface EngineUpdate {
   readonly operations?: readonly QueuedOperation[];
 }
 
-/** V83. What the device can make of a query with holes. */
+/** The result of a query that the device can answer only in part. */
 export interface Merged {
   /** Its `extensions` have the marks `stale` and `partial`. It has no `data` if each root field is an error. */
   readonly result: FormattedExecutionResult;
@@ -112,7 +112,7 @@ export interface Merged {
   readonly kept: readonly KeptValue[];
 }
 
-/** The device cannot answer. `offline` stands in if the server cannot either: `NOT_SYNCED`, or a short page (V17). */
+/** The device cannot answer. `offline` is the result if the server cannot either: `NOT_SYNCED`, or a short page. */
 export interface Uncovered {
   readonly kind: 'uncovered';
   readonly offline: FormattedExecutionResult;
@@ -139,23 +139,26 @@ export interface Trial {
    */
   readonly kind: 'answered' | 'uncovered' | 'direct';
   readonly result: FormattedExecutionResult;
-  /** V82. Offline, these errors come with `result`: each names a null whose value only the server knows. */
+  /** Offline, these errors come with `result`. Each marks a null whose value only the server knows. */
   readonly holes?: FormattedExecutionResult['errors'];
-  /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
+  /**
+   * The token of a queued operation whose value this one replaces. Server values that arrived beneath that value were
+   * never shown to the user.
+   */
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
   readonly rows?: NamedRows | undefined;
-  /** C29. The reserved numbers that it has given to new rows, unless it fails. */
+  /** The reserved numbers that it has given to new rows, unless it fails. */
   readonly numbers?: ReservedNumbers | undefined;
   /** Set if it creates a row for which it has no reserved number, although the device may hold one. */
   readonly lacksNumbers?: true;
   /** Set if the server's run may write rows that neither the arguments nor the device's run name. */
   readonly isOpenEnded?: true;
-  /** W96. What the device shows where the mutation replaces or removes values. */
+  /** Digests of the values that the device shows where the mutation replaces or removes values. */
   readonly replaced?: readonly ReplacedValue[];
   /** V140. What its custom mutations have done to rows. */
   readonly effects?: ShownEffects | undefined;
-  /** V24. The documents that it creates under a chosen id or with a reserved number, each as its collection and id. */
+  /** The documents that it creates under a chosen id or with a reserved number, each as its collection and id. */
   readonly creates?: readonly string[] | undefined;
 }
 
@@ -171,9 +174,9 @@ export interface LocalEngine {
   attempt(operation: QueuedOperation): Trial;
   /** Of an operation on top of what is shown. @returns undefined if the device cannot tell */
   footprintOf(operation: QueuedOperation): Footprint | undefined;
-  /** V24. The documents that an operation writes, and those that they then refer to, as far as the device can tell. */
+  /** The documents that an operation writes, and those that they then refer to, as far as the device can tell. */
   namedBy(operation: QueuedOperation): readonly string[];
-  /** V26. The response keys of removals and writes by filter, which pass over a hidden document without an error. */
+  /** The response keys of removals and writes by filter, which skip a hidden document without an error. */
   lenientKeysOf(request: LocalRequest): readonly string[];
   /** Guesses whether a row belongs to a scope that is not loaded. It ignores `first`, and says no if it cannot tell. */
   matcherOf(scope: LoadedScope): (row: SyncRow) => boolean;

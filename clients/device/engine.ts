@@ -1,4 +1,16 @@
-/** V10. Runs the typed GraphQL API over the rows of a device. docs/internals/device-engine.md. */
+/**
+ * Runs the typed GraphQL API over the rows of a device. It answers as the server would, with the server's own
+ * resolvers, or reports that it cannot. It is synchronous, and has no clock, storage or network. Only the server
+ * enforces access rules, unique keys, preconditions and `beforeCommit`, so a queued mutation's effect is provisional.
+ *
+ * The engine cannot check these assumptions, and may differ from the server if one is false:
+ * - An upsert of an `_id` that the device lacks creates the document. If that id is a UUID or comes from `newId()`, no
+ *   document at the server references it yet.
+ * - A queued removal does not cascade to the document at a window's edge.
+ * - No two documents share the values of a unique key.
+ * - No stored `_id` or reference has the form of a global id.
+ * - The server stores each object of a row as a map, so an upsert changes only the keys that it gives.
+ */
 import type { DocumentNode, FormattedExecutionResult, GraphQLError } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
 import { fieldAt } from '../../definitions/values.ts';
@@ -118,7 +130,7 @@ export class Engine implements LocalEngine {
     return this.#faultsOf !== undefined;
   }
 
-  /** V98. Calls the watches whose answers change. */
+  /** Adds the code of the second chunk, and notifies the watches whose answers it changes. */
   extend({ bindAggregates, errorsIn, replacedValuesOf }: EngineExtension): this {
     if (this.isExtended) return this;
     const { api } = this.#ground;
@@ -165,7 +177,10 @@ export class Engine implements LocalEngine {
     return this.#watches.reads();
   }
 
-  /** V65. What may have changed the needs of queries since the last call, but for derived scopes. */
+  /**
+   * Returns the changes since the last call that may alter which rows queries need. Changes of derived scopes are left
+   * out.
+   */
   takeChanges(): Changes {
     const changes = this.#changes;
     this.#changes = new Changes();
@@ -173,8 +188,9 @@ export class Engine implements LocalEngine {
   }
 
   /**
-   * V65. The survey is of the version at its last step.
-   * @param documents further rows that the query needs @param run comes with the second chunk (V98)
+   * Finds which rows a query needs, as of the version at the last step.
+   * @param documents further rows that the query needs
+   * @param run the survey's code, which is in the second chunk
    */
   *survey(request: LocalRequest, documents: readonly IdRead[], run: typeof surveyOf): Steps<Survey> {
     this.#store.sweep(this.#watches.reads());
@@ -199,23 +215,23 @@ export class Engine implements LocalEngine {
     return Boolean(this.#store.confirmed(collection, id));
   }
 
-  /** V71. */
+  /** The rows that the queued mutations read. They must stay on the device, because replays need them. */
   rowsOfOutbox(): readonly IdRead[] {
     return this.#store.rowsOfOutbox();
   }
 
-  /** V72. The members of derived scopes that a confirmed row matches. */
+  /** The members of derived scopes that a confirmed row matches. */
   membersWith({ collection, id }: IdRead): readonly Need[] {
     const row = this.#store.confirmed(collection, id);
     return row ? this.#ground.coverage.membersWith(row, this.#confirmed) : [];
   }
 
-  /** V58. Makes the indexes and views that the watches of another engine need, so that `succeed` is quick. */
+  /** Builds the indexes and sorted lists that another engine's watches need, so that `succeed` is quick. */
   rehearse(former: Engine): Steps<void> {
     return this.#watches.rehearse(former.#watches);
   }
 
-  /** V58. Takes over the watches of an engine that is no longer used, and calls those whose answers change. */
+  /** Takes over the watches of the engine that this one replaces, and notifies those whose answers change. */
   succeed(former: Engine): void {
     this.#watches = former.#watches;
     this.#watches.moveTo(this.#source);

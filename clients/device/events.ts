@@ -100,7 +100,7 @@ interface Kept extends Placed {
   readonly isTouched: boolean;
 }
 
-/** L4. The fewest that must move. If either of two could, the touched one does. */
+/** The fewest rows that must move to give the new order. If either of two could move, the written one does. */
 function movedAmong(kept: readonly Kept[]): readonly Kept[] {
   if (kept.every(({ from }, place) => from > (kept[place - 1]?.from ?? -1))) return [];
   const weights = Float64Array.from(kept, ({ isTouched }) => kept.length + (isTouched ? 1 : 2));

@@ -1,6 +1,6 @@
 /**
- * V98. What an engine can begin without. Until it has this, it leaves aggregates to the server, takes each document for
- * valid, and makes no digests of replaced values.
+ * The parts of the engine that load with the second chunk. Without them, the engine leaves aggregates to the server,
+ * does not validate operations, and makes no digests of replaced values.
  */
 import { bindAggregates } from './aggregates/bindings.ts';
 import { replacedValuesOf } from './replaced-values.ts';

@@ -1,4 +1,7 @@
-/** V23. The documents that an operation touches. */
+/**
+ * The footprint of an operation: the documents that it writes, and those that they reference. It decides which
+ * operations may overtake each other.
+ */
 import { idsIn } from '../../definitions/reference-paths.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { definedFields, referenceIn } from '../../definitions/values.ts';
@@ -25,7 +28,10 @@ export function targetsOf({ definitions }: Ground['api'], row: Slot): readonly I
   });
 }
 
-/** V24. */
+/**
+ * The documents that an operation writes or references. If the creation of one is refused, the operation is refused
+ * too.
+ */
 export function namedIn({ api }: Ground, writes: ByDocument<Slot>): readonly string[] {
   const named: string[] = [];
   writes.each((collection, id, after) => {

@@ -1,4 +1,4 @@
-/** V23. Whether a later operation may pass those that wait. */
+/** Decides whether a later operation may overtake those that wait, by comparing the documents that they touch. */
 import type { Footprint } from './engine-types.ts';
 
 export class HeldFootprints {

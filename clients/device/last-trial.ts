@@ -1,4 +1,4 @@
-/** V218. A mutation is tried, and then queued at once. Its first replay would only repeat the trial. */
+/** Keeps the writes of a mutation's first run. If no row changes before it is queued, its first replay reuses them. */
 import type { QueuedOperation, Trial } from './engine-types.ts';
 import { sameJson } from './results.ts';
 import type { Effect } from './store.ts';

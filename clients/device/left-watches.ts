@@ -1,4 +1,4 @@
-/** V215. The watches that have ended last. A return to a screen runs only what has changed since. */
+/** Caches the watches that have ended last, so that a return to a screen computes only what has changed since. */
 import { leftWatchLimits } from '../../common/limits/devices.ts';
 import type { LocalRequest } from './engine-types.ts';
 import { Changes } from './reads.ts';

@@ -113,7 +113,7 @@ export class MutationRun implements SharedTransaction {
     return { reads: this.#writer.reads, writes, replaced: this.replaced };
   }
 
-  /** V23. What it would write, also outside the scopes, and whether the device can tell that this is all. */
+  /** What the mutation would write, also outside the scopes, and whether the device can tell that this is all. */
   touched(): { readonly writes: ByDocument<Slot>; readonly isWhole: boolean } {
     const { writes } = this.#writer;
     try {

@@ -1,5 +1,7 @@
 /**
- * V55. Resolvers cannot pause. So a long scan ends its read and goes on in steps, and then the read runs again.
+ * Resolvers are synchronous, and cannot pause. So a read that needs a long scan is aborted, the scan runs in steps, and
+ * the read then runs again.
+ *
  * Source: React's Suspense.
  */
 import type { Steps } from '../../replica/environment/turns.ts';

@@ -137,7 +137,9 @@ export class Plan {
     }
   }
 
-  /** V85. What some nodes select of a document in a server's value; undefined if the device cannot tell. */
+  /**
+   * The fields that these nodes select of a document inside a server's value, or undefined if the device cannot tell.
+   */
   fieldsOf(typeName: string, nodes: readonly FieldNode[]): readonly PlannedField[] | undefined {
     const byType = entryOf(this.#withinValues, nodes, () => new Map());
     if (!byType.has(typeName)) {

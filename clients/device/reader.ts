@@ -65,7 +65,10 @@ export class LocalReader implements SharedReader, Evidence {
   reads = new Reads();
   /** How many reads were refused. The app's own code may catch their errors. */
   misses = 0;
-  /** V19. If set, a read past the edge of a window goes on, and is noted here. Its result must then be dropped. */
+  /**
+   * If set, a read beyond a window's edge continues, and is noted here, so that the window can be enlarged. The query's
+   * result must then be discarded.
+   */
   shortages: Shortage[] | undefined;
   protected readonly ground: Ground;
 
@@ -139,7 +142,7 @@ export class LocalReader implements SharedReader, Evidence {
     return undefined;
   }
 
-  /** S21. Only the fields that the server answers depend on it. */
+  /** Always false: only fields that the server answers depend on whether a spoke still owes a file (S21). */
   awaits(): boolean {
     return false;
   }
@@ -157,7 +160,10 @@ export class LocalReader implements SharedReader, Evidence {
     return this.view(collection, SortedView, filter, []).all();
   }
 
-  /** V161. A confirmed row still holds its unique values at the server, whatever the outbox has done to it. */
+  /**
+   * The rows with these unique values. A confirmed row still has its values at the server, whatever queued mutations
+   * have done to it.
+   */
   holders(collection: string, filter: Filter): readonly Row[] {
     const { version } = this.ground;
     const isMatch = compileFilter(filter);
@@ -166,7 +172,8 @@ export class LocalReader implements SharedReader, Evidence {
       const confirmed = version.confirmed(collection, id);
       if (confirmed && isMatch(confirmed)) rows.push(confirmed);
     }
-    // The proof ends when one of them leaves the device, and an operation that relies on one keeps it there (V71).
+    // These rows prove that the read is covered. They count as read, so that their departure ends the proof, and a
+    // queued operation keeps them on the device.
     for (const { id } of rows) this.reads.ids.push({ collection, id });
     return rows;
   }
@@ -196,7 +203,7 @@ export class LocalReader implements SharedReader, Evidence {
     const { collection } = request;
     checkQuery(this, request);
     const cut = cutOf(request, (id) => this.slot(collection, id) ?? undefined);
-    // L11. The server would complete a shortened cursor from its document.
+    // The server would complete a shortened cursor from its document, so the device needs that row too.
     for (const cursor of [cut.after, cut.before])
       if (cursor?.keys.some(({ shortened }) => shortened)) this.get(collection, cursor.id);
     return cut;

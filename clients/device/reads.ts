@@ -64,7 +64,7 @@ export class Changes {
     return this.#reaches(scans, ids, concerns);
   }
 
-  /** V217. Whether more than the documents within a result may have changed. It ignores the parts of the reads. */
+  /** Whether the changes may add, remove or reorder the documents of a result, and not only alter their fields. */
   rearranges({ scans, ids, hasAppCode }: Reads): boolean {
     return this.#reaches(scans, ids, hasAppCode ? concerns : moves);
   }

@@ -1,4 +1,4 @@
-/** W96. Describes the values that a mutation replaces, for a site that cannot read the mutation's tokens. */
+/** Describes the values that a mutation replaces, for a site that cannot read the mutation's tokens. */
 import { syncLimits } from '../../common/limits/devices.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { isWithin, type Path, readKeypath } from '../../replica/values/keypath.ts';

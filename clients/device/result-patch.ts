@@ -1,4 +1,4 @@
-/** V217. Brings a result up to date by its changed documents, if no change has added, removed or moved a document. */
+/** Brings a result up to date by its changed documents, if no change has added, removed or moved a document. */
 import type { Answered } from './engine-types.ts';
 import { Execution, type Memory, type PlacedDocument } from './execution.ts';
 import { type Ground, LocalReader } from './reader.ts';

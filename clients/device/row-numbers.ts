@@ -1,4 +1,4 @@
-/** C29. Gives the new rows of one run of a mutation their reserved numbers. */
+/** Gives the new rows of one run of a mutation their reserved numbers. */
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentDraft } from '../../replica/crdt/writes.ts';
 import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';

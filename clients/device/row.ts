@@ -93,7 +93,7 @@ export const isGenerated = (slot: Slot): boolean => slot instanceof WrittenRow &
 
 export const isProvisional = (slot: Slot): boolean => slot instanceof WrittenRow && slot.isProvisional;
 
-/** V95. Whether an unconfirmed operation has written the row. */
+/** Whether an unconfirmed operation has written the row. */
 export const isPending = (slot: Slot): boolean => slot instanceof WrittenRow;
 
 export const showSame = (a: Slot, b: Slot): boolean =>

@@ -1,4 +1,7 @@
-/** V57. Some neighbours in the order of all matches. The matches before and after them are only counted. */
+/**
+ * A run is a sorted segment of a list's matches, around a page that was read. The matches before and after it are only
+ * counted, which avoids sorting the whole list.
+ */
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { Predicate } from '../../replica/query/filters/filter.ts';
 import type { Ranked } from '../../replica/query/filters/order.ts';

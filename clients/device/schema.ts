@@ -52,7 +52,7 @@ function customScalar(name: string, given: unknown): GraphQLScalarType {
   return new GraphQLScalarType({ name, serialize, parseValue, parseLiteral, extensions: { isOfPage: true } });
 }
 
-/** V95. Whether the device gives a type the field `_pending`. A manifest names only an app's own field of that name. */
+/** Whether the device gives a type the field `_pending`. A manifest names only an app's own field of that name. */
 export function marksPending(type: ManifestType | undefined): boolean {
   if (type === undefined || !('fields' in type) || type.is !== 'node') return false;
   return type.fields._pending === undefined && !type.serverOnly?.includes('_pending');

@@ -1,4 +1,4 @@
-/** Which searches a device can run. The code that finds words is an optional chunk (V201). */
+/** Which searches a device can run. The code that finds words is an optional chunk. */
 import { hasWordFinder, wordFinder } from '../../replica/query/text/word-finder.ts';
 import type { Manifest } from '../../resolvers/manifest.ts';
 

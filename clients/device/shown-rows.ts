@@ -1,4 +1,4 @@
-/** V27. Notes which of the rows that an operation names the device shows, and holds a replay to the first run. */
+/** Notes which of an operation's rows the device showed (V27), so that a replay treats them as the first run did. */
 import type { ShowingDevice, ShownRows } from '../../access/shown-rows.ts';
 import { DocumentNotFoundError } from '../../common/errors.ts';
 import type { IfRemoved } from '../../definitions/definitions.ts';

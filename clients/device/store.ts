@@ -1,4 +1,4 @@
-/** V12. What a device shows: the confirmed rows, with the outbox replayed over them. */
+/** What a device shows: the confirmed rows, with the outbox replayed over them. */
 import type { Predicate } from '../../replica/query/filters/filter.ts';
 import { overlaps, type Path } from '../../replica/values/keypath.ts';
 import type { EngineUpdate, QueuedOperation, RowUpdate } from './engine-types.ts';

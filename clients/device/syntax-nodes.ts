@@ -1,4 +1,4 @@
-/** V98. Lists the nodes of a syntax tree. With `visit` of graphql-js, the first chunk would have its whole visitor. */
+/** Lists the nodes of a syntax tree. With `visit` of graphql-js, the first chunk would have its whole visitor. */
 import type { ASTNode } from 'graphql';
 
 /** The `loc` of a node has no `kind`, so its chain of tokens is left out. */

@@ -101,7 +101,7 @@ export class Table implements Rows {
     };
   }
 
-  /** V55. Runs a scan of the present rows, and then gives its result the changes that have come meanwhile. */
+  /** Scans the current rows in steps, and then applies to its result the changes that have arrived meanwhile. */
   *#caughtUp<Made extends Follower>(scan: Steps<Made>, keep: (made: Made) => void, isMatch?: Predicate): Steps<Made> {
     const backlog: Change[] = [];
     this.#backlogs.add(backlog);

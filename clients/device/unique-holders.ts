@@ -1,5 +1,5 @@
 /**
- * V161. No two documents share the values of a unique key. So a row on the device proves that the server has no other
+ * No two documents share the values of a unique key. So a row on the device proves that the server has no other
  * document with its values. The absence of a row proves nothing.
  */
 import { fieldReader, formAt, storedPath } from '../../replica/query/filters/fields.ts';

@@ -73,7 +73,7 @@ export class SortedView implements View {
     return true;
   }
 
-  /** L9. */
+  /** Cuts one page out of the matches, by Relay's pagination algorithm, as the server does. */
   page({ first, last, after, before, offset }: PageCut): Page {
     const compare = compileCursorOrder(this.#order);
     const lower: Point = after ? (match) => (compare(match, after) ?? 1) <= 0 : beforeAll;

@@ -1,4 +1,4 @@
-/** V13. A query or a subscription that runs again when what it has read changes. */
+/** A query or a subscription that runs again when what it has read changes. */
 import type { FormattedExecutionResult } from 'graphql';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { selectedFields } from '../../resolvers/selection.ts';
@@ -17,7 +17,7 @@ import { QueryExecution } from './values/query-execution.ts';
 import { QueryReader } from './values/query-reader.ts';
 import { Selection } from './values/selection.ts';
 
-/** V17, V19. The answer of a run that has lacked only rows beyond the edges of windows. */
+/** The answer of a run that has lacked only rows beyond the edges of windows. */
 function shortAnswer(result: FormattedExecutionResult, shortages: readonly Shortage[]): Uncovered {
   const growths = shortages.flatMap(({ growth }) => growth ?? []);
   const isTold = shortages.every((one) => one.isTold);
@@ -101,7 +101,7 @@ export class Watch {
     else if (!this.reads.survives(changes, this.#round)) this.#due = { kind: 'patch', changes };
   }
 
-  /** V216. A further scope may fill a hole, but cannot make a complete answer wrong. */
+  /** A further scope may fill a hole, but cannot make a complete answer wrong. */
   noticeScopes(): void {
     if (this.#last?.kind !== 'answered') this.#due = { kind: 'run' };
   }

@@ -88,7 +88,10 @@ export class Watches {
     this.show(changes);
   }
 
-  /** V98. The engine now knows further fields and faults. A watch that these do not concern keeps its state. */
+  /**
+   * Plans the watches again after the second chunk has added resolvers and validation. An unaffected watch keeps its
+   * state.
+   */
   planAgain(): void {
     this.#left = new LeftWatches();
     for (const entry of this.#entries) {
@@ -105,7 +108,9 @@ export class Watches {
     return entry;
   }
 
-  /** V55. The answer comes from one run, and so from one version. */
+  /**
+   * Computes a watch's first answer, in steps. The answer comes from one uninterrupted run, and so from one version.
+   */
   *#begin(entry: Entry): Steps<void> {
     for (let steps = firstSteps; this.#entries.has(entry); steps += 1) {
       const { store, ground } = this.#source;

@@ -1,6 +1,6 @@
 /**
- * V17. Of the matches of a window, the device lacks only those at or beyond its edge. It answers a page that none of
- *      these can enter or shift. docs/internals/device-engine.md.
+ * A window is a scope with only the first rows of an order. The device lacks only the matches at or beyond its edge. So
+ * a window covers a page only if no such match can enter or shift that page, and never covers `totalCount`.
  */
 import { syncLimits } from '../../common/limits/devices.ts';
 import { done, type Steps } from '../../replica/environment/turns.ts';
@@ -48,7 +48,7 @@ export function* changedEdges(former: readonly LoadedScope[], scopes: readonly L
   for (const id of left.keys()) yield [edges, id, undefined];
 }
 
-/** L8. With the `_id` that breaks ties. */
+/** The order, with the `_id` that breaks ties (L8). */
 const completed = (order: readonly OrderField[]): readonly OrderField[] => [
   ...order,
   { path: idPath, direction: 'ASC' },

@@ -1,4 +1,4 @@
-/** A53. A device has only some claims of a cookie. A resolver that asks about any other must run at the server. */
+/** A device has only some claims of a cookie. A resolver that asks about any other must run at the server. */
 import type { ValueObject } from '../../replica/values/value.ts';
 import { passingClaims } from '../../resolvers/typed/shared-tools.ts';
 import { NotSyncedError } from './results.ts';

@@ -1,4 +1,4 @@
-/** V56. Finds the rows that match a search, and their relevance (Q61, Q62), without splitting their texts again. */
+/** Finds the rows that match a search, and their relevance, without splitting their texts again. */
 import type { Steps } from '../../replica/environment/turns.ts';
 import { mostOccurrences, noteRelevance, raised, searchAt, weighed } from '../../replica/query/text/search.ts';
 import { wordFinder } from '../../replica/query/text/word-finder.ts';

@@ -36,7 +36,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   /** The keypaths whose values it replaces or removes, without those that the server sets. */
   readonly replaced: Replaced[] = [];
   /**
-   * V24. The documents that the mutation creates under a chosen id, or with a reserved number. Later mutations may
+   * The documents that the mutation creates under a chosen id, or with a reserved number. Later mutations may
    * build on them, and are refused if this one is.
    */
   readonly created: IdRead[] = [];

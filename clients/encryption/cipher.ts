@@ -1,5 +1,5 @@
 /**
- * V700. Encrypts an entry with XChaCha20-Poly1305, and binds it to its stored name.
+ * Encrypts an entry with XChaCha20-Poly1305, and binds it to its stored name.
  * WebCrypto cannot serve: it is asynchronous, and a storage's transaction does not wait.
  */
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';

@@ -1,6 +1,6 @@
 /**
- * What a move knows of the entries that plain clients write, released ones too.
- * V704. A tab of a former deploy finds its store empty after the move, and fills it again. Both then have entries.
+ * Merges an entry that is stored both plain and encrypted. A tab of a deploy without encryption finds its store empty
+ * after the entries were encrypted, and fills it again, so both forms can exist.
  */
 import type { FileEntry } from '../files/file-entries.ts';
 import type { Entries } from '../storage/storage.ts';

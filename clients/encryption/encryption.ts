@@ -1,4 +1,4 @@
-/** The entry `tideline/client/encryption`. docs/internals/encrypted-storage.md. */
+/** The entry `tideline/client/encryption`. See docs/internals/formats.md, section "Encrypted storage". */
 import { badInput } from '../connection/request-error.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { EncryptedStorage } from './encrypted-storage.ts';

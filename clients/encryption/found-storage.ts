@@ -1,6 +1,6 @@
 /**
- * V705. The storage of an adapter's writes, as an encrypted client finds it. A page finds all stores of its origin,
- * also those of other apps and other keys. So a plain store stays plain until a source of this page names it.
+ * The storage of an adapter's writes, as an encrypted client finds it. A page finds all stores of its origin, also
+ * those of other apps and other keys. So a plain store stays plain until an adapter on this page uses it.
  */
 import { Lock } from '../connection/lock.ts';
 import { hasHeader } from '../storage/encryption-port.ts';

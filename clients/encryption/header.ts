@@ -1,4 +1,7 @@
-/** V702. Each read and change compares the header with the key, as another tab may have replaced the store. */
+/**
+ * The header shows with which key a store is encrypted, so that a locked store never looks empty. Each read and change
+ * checks it, because another tab may have replaced the store.
+ */
 import { headerKey, LockedStorageError } from '../storage/encryption-port.ts';
 import type { ChangeOptions, DeviceStorage, Entries } from '../storage/storage.ts';
 import { type Cipher, format } from './cipher.ts';

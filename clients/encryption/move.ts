@@ -1,5 +1,5 @@
 /**
- * V703. Moves the plain entries of a store into encryption. One transaction reads an entry, stores it encrypted and
+ * Moves the plain entries of a store into encryption. One transaction reads an entry, stores it encrypted and
  * deletes it. So a move keeps no progress: any tab can go on with it, or make it at the same time.
  */
 import { encryptionLimits } from '../../common/limits/encryption.ts';

@@ -1,5 +1,5 @@
 /**
- * V701. The names under which entries are stored.
+ * The names under which entries are stored.
  *
  * One hash would hide a name, but a read by prefix would then fetch the whole store. So a stored name begins with a
  * short keyed hash of each stem of the name. A stem ends two characters into a word, or after its space.

@@ -1,4 +1,7 @@
-/** X42. No row tells of an erasure outside the scopes, so a device asks about the files that it has added. */
+/**
+ * Asks the server whether the files that this device has added were erased. Their documents may be outside its scopes,
+ * so the sync would not report it.
+ */
 import type { FileCache } from './file-cache.ts';
 import type { FileEntry } from './file-entries.ts';
 import type { FileRoute } from './file-route.ts';
@@ -7,14 +10,17 @@ import type { FileStore } from './file-store.ts';
 /** A round ends after so many files that stay. The next round goes on from there. */
 const filesPerRound = 25;
 
-/** X46. @returns 0 if the file was never erased @throws if the server does not answer */
+/** @returns 0 if the file was never erased @throws if the server does not answer */
 export async function lastErasureAt(route: FileRoute, id: string): Promise<number> {
   const { json, failure } = await route.send({ method: 'GET', path: `uploads/${id}` });
   if (typeof json?.lastErasure === 'number') return json.lastErasure;
   throw failure();
 }
 
-/** X46. Spares a file that the user has added again meanwhile. @throws {StorageError} */
+/**
+ * Deletes a file that the server has erased, unless the user has added it again meanwhile.
+ * @throws {StorageError}
+ */
 export async function dropIfErased(cache: FileCache, route: FileRoute, id: string): Promise<void> {
   const last = await lastErasureAt(route, id);
   if (last > 0) await cache.drop(id, ({ own }) => !own || last > (own.lastErasure ?? last));

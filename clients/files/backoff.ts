@@ -19,7 +19,7 @@ export class Backoff {
 
   /** Resolves when the next attempt may be made. */
   async failed(error: unknown): Promise<void> {
-    // W51. The silence has been the pause.
+    // The request has already waited out its timeout, so the retry needs no backoff.
     if (error instanceof SilenceError) return;
     const seconds = Math.min((error instanceof RequestError && error.retryAfterSeconds) || 0, longestRetryAfter);
     await sleep(performance.now() + seconds * 1_000, this.#signal);

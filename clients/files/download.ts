@@ -1,4 +1,4 @@
-/** V61. Reads a file: from the store as far as that has it, and then from the server, piece by piece. */
+/** Reads a file: from the store as far as that has it, and then from the server, piece by piece. */
 import { ignore } from '../../common/ignore.ts';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';

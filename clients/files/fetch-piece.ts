@@ -39,7 +39,7 @@ export async function fetchPiece(route: FileRoute, wanted: WantedFile, start: nu
   const type = headers.get('content-type') ?? '';
   const [, hash, resized] = /"([0-9a-f]{64})(\?)?/.exec(headers.get('etag') ?? '') ?? [];
   const sha256 = resized ? undefined : hash;
-  // V62. A proxy has dropped the range. The page of a captive portal has no such ETag.
+  // A proxy has dropped the `Range`, so this is the whole file. A captive portal's page would lack the file's ETag.
   if (status === 200 && hash) return { file: { type, size: bytes.length, sha256 }, bytes: bytes.subarray(start) };
   const [, first, total] = /^bytes (?:(\d+)-\d+|\*)\/(\d+)$/.exec(headers.get('content-range') ?? '') ?? [];
   const size = Number(total);

@@ -1,7 +1,7 @@
 /**
- * Decides which files a device keeps.
- * V21. The cache is bounded. It never drops a file that the server may lack, or that a mutation in the outbox names.
- * V22. Any other file stays only while a confirmed row names it, and so leaves with the right to read it.
+ * Decides which files a device keeps. The cache is bounded, but never drops a file that the server may lack, or that a
+ * queued mutation references. Any other file stays only while a confirmed row references it, so it is deleted when the
+ * user loses the right to read it.
  */
 
 import { deviceFileLimits } from '../../common/limits/devices.ts';

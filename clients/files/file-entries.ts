@@ -15,11 +15,17 @@ export interface OwnFile {
   readonly uploaded?: { readonly at: number; readonly token: string | undefined } | undefined;
   /** The server has accepted a mutation that names the file, so the upload does not expire. */
   readonly isAttached?: boolean | undefined;
-  /** X46. What the server said before the first upload. An erasure after that one is about this copy. */
+  /**
+   * The time of the file's last erasure, as the server reported it before the first upload. A later erasure concerns
+   * this copy.
+   */
   readonly lastErasure?: number | undefined;
-  /** X48. The file's last write was refused. The file goes if the server has erased one of these documents. */
+  /**
+   * Set if the last write with this file was refused. The file is deleted if the server has erased one of these
+   * documents.
+   */
   readonly discardedFor?: readonly DocumentName[] | undefined;
-  /** X42. When the device last asked about the file. */
+  /** When the device last asked about the file. */
   readonly checkedAt?: number | undefined;
   /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */
   readonly isBorrowed?: boolean | undefined;
@@ -36,7 +42,7 @@ export interface FileEntry {
   readonly size: number;
   /** How many chunks are stored, from the first on. */
   readonly chunks: number;
-  /** V61. The length of the next chunk's beginning, which a download has stored under that chunk's key. */
+  /** The length of the incomplete next chunk, which an interrupted download has stored under that chunk's key. */
   readonly restBytes?: number | undefined;
   readonly usedAt: number;
   readonly own?: OwnFile | undefined;

@@ -136,7 +136,10 @@ export class FileReads {
     for (const [place, chunk] of chunks.entries()) await store.append(key, place, chunk);
   }
 
-  /** V110. A read waits outside its turn, so that a pause holds up no other work on the file. */
+  /**
+   * Repeats a read that `pause` has interrupted. It waits outside the file's lock, so that a pause holds up no other
+   * work on the file.
+   */
   async #throughPauses(read: () => Promise<FileContent>, signal: AbortSignal | undefined): Promise<FileContent> {
     for (;;) {
       try {

@@ -69,7 +69,7 @@ export class FileRoute {
     return this.#connection.status.get().isConnected;
   }
 
-  /** V61. What the line has lately moved in a few seconds. */
+  /** The size of the next piece: what the network has lately transferred in a few seconds. */
   pieceBytes(direction: Direction): number {
     return Math.max(leastPieceBytes, Math.floor(this.#sizes[direction].bytesAt(performance.now())));
   }
@@ -136,7 +136,7 @@ export class FileRoute {
   }
 
   async #exchange({ path, ...init }: FileRequest, watched: WatchedRequest, signal: AbortSignal): Promise<FileAnswer> {
-    // V22. The browser's cache would keep a file after the right to read it has ended.
+    // The browser's cache would keep a file after the right to read it has ended.
     const response = await this.#connection.fetchAs(this.#user, `attachments/${path}`, {
       ...init,
       cache: 'no-store',

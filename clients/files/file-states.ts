@@ -7,7 +7,7 @@ const { uploadKeptMilliseconds } = deviceFileLimits;
 export const isWhole = (entry: FileEntry | undefined): entry is FileEntry =>
   entry !== undefined && entry.chunks >= chunkCount(entry.size);
 
-/** V21. Whether the device may have the only copy. The server drops an upload that no document takes in time. */
+/** Whether the device may have the only copy of a file. The server deletes an upload that no document uses in time. */
 export function isOnlyHere(entry: FileEntry | undefined): entry is FileEntry & { readonly own: OwnFile } {
   if (!isWhole(entry) || entry.own === undefined || entry.own.isAttached) return false;
   const { uploaded } = entry.own;

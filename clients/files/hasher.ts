@@ -1,6 +1,6 @@
 /**
- * V111. The platform hashes a file if it can. It takes only whole files, so JavaScript hashes those that are too large
- *       for memory, and pauses for the screen: Hermes needs seconds for one photo.
+ * Hashes a file, with the platform's function where possible. That takes only whole files, so JavaScript hashes those
+ * that are too large for memory. It pauses for the screen, because Hermes needs seconds for one photo.
  */
 
 import { fileHashLimits } from '../../common/limits/file-transfers.ts';

@@ -1,4 +1,4 @@
-/** V20. Names a file as the server will, so that a mutation can refer to it before its upload. */
+/** Computes a file's id as the server will, so that a mutation can refer to the file before its upload. */
 import { TidelineError } from '../../common/errors.ts';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { bytesToHex } from '../../common/sha256.ts';

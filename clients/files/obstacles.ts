@@ -1,4 +1,7 @@
-/** V63. Keeps the evidence of W53 for each transfer that fails again and again at one offset. */
+/**
+ * Tracks the transfers that keep failing at one offset, to tell a firewall that blocks certain bytes from a bad
+ * network.
+ */
 import { fileTransferLimits } from '../../common/limits/file-transfers.ts';
 import { Blockage } from '../connection/blockage.ts';
 import { SilenceError } from '../connection/http.ts';

@@ -1,6 +1,6 @@
 /**
- * V110. A pause holds the transfers of all tabs of a store, and the latest call of any tab decides. No storage keeps
- *       it: an app that pauses on a metered line, and starts again on another line, would never upload again.
+ * Pauses and resumes the transfers of all tabs of a store. The latest call of any tab decides. The pause is not stored:
+ * an app that pauses on a metered network, and restarts on another one, would never upload again.
  */
 import { anySignal, unlessAborted } from '../connection/signals.ts';
 import type { WritableStore } from '../connection/store.ts';

@@ -1,6 +1,9 @@
 /**
  * Uploads the files that only the device has, by the tus protocol, one piece after the other. The file with the least
  * left goes first, so a film delays no photo.
+ *
+ * No tus library fits: uploads must follow the connection's current user, server and backoff, read their bytes through
+ * the client's storage, and use no API that React Native lacks.
  */
 
 import { deviceFileLimits } from '../../common/limits/devices.ts';
@@ -64,7 +67,7 @@ export class Uploader {
   readonly #options: UploaderOptions;
   /** The ids of the files that were added here. */
   readonly #own = new Set<string>();
-  /** X48. The ids of the files that the server may have to erase. */
+  /** The ids of the files that the server may have to erase. */
   readonly #discarded = new Set<string>();
   /** The uploads of which the server has just the bytes that their entries say. */
   readonly #inStep = new Set<string>();
@@ -74,7 +77,7 @@ export class Uploader {
   #misses = 0;
   /** Half of the last piece that a proxy has refused as too large. */
   #mostPieceBytes: number = chunkBytes;
-  /** V62. Whether a proxy turns HEAD into GET, as nginx does if it has a cache. */
+  /** Whether a proxy turns HEAD into GET, as nginx does if it has a cache. */
   #isHeadLost = false;
   #isRunning = false;
   /** Resolves when the loop has ended. */
@@ -243,7 +246,7 @@ export class Uploader {
     if (sent === 0) throw new Error('the server loses the upload');
   }
 
-  /** X48. If a proxy refuses the request, the upload is left to expire. */
+  /** If a proxy refuses the request, the upload is left to expire. */
   async #discard(id: string, documents: readonly DocumentName[], token: string | undefined): Promise<void> {
     const { store, cache } = this.#options;
     const isUnused = () => !cache.named.has(id) && !cache.inRows.has(id);
@@ -277,7 +280,7 @@ export class Uploader {
     this.#inStep.delete(id);
     const uploaded = { at: Date.now(), token: headers.get('causality-token') ?? undefined };
     const { store } = this.#options;
-    // X46. The user has added the file again meanwhile, so the next step asks first.
+    // The user has added the file again meanwhile, so the next step must first ask the server for its last erasure.
     if (store.entries.get(id)?.own?.lastErasure === undefined) return;
     await store.changeOwn(id, { upload: undefined, uploaded });
   }

@@ -211,7 +211,7 @@ export class UserFiles {
   /** Has the server get a file again. @returns false if the device lacks it @throws {StorageError} */
   async uploadAgain(id: string, fields: RecordFields): Promise<boolean> {
     if (utf8Length(fields.metadata) > deviceFileLimits.metadataBytes) return false;
-    // X46. A file that came from the server may be older than any erasure.
+    // A file that came from the server may be older than any erasure of it, so its last known erasure is 0.
     const ownOf = (entry: FileEntry) => ({
       fields,
       isBorrowed: !isAdded(entry),

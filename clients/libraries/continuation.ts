@@ -1,5 +1,5 @@
 /**
- * W62. How an app gets from one page of a list to the next. No library says so, but the app's request does: a variable
+ * How an app gets from one page of a list to the next. No library says so, but the app's request does: a variable
  * that has changed is an offset, a page number, or a value of the page before, such as a cursor or the last row's key.
  */
 import { jsonOf, type Part, type Path, partsOf, valueAt, withValueAt } from './data.ts';

@@ -1,6 +1,6 @@
 /**
- * W63. A list that keeps its rows within one page. Under a library alone, no new row pushes another out. The way to a
- * next page is unknown, so the page is watched with a larger size.
+ * A single page from which no new row pushes a shown row out, as in a library without live updates. The way to a next
+ * page is unknown, so the page is watched with a larger size.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { rowsAt, type Size } from './sizes.ts';

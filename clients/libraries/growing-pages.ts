@@ -1,5 +1,5 @@
 /**
- * W63. The pages whose start stays fixed, and that keep their rows by their size: a first page to which the app adds
+ * The pages whose start stays fixed, and that keep their rows by their size: a first page to which the app adds
  * rows, and pages whose cursor the app computes.
  */
 import { type DocumentNode, parse } from 'graphql';

@@ -1,7 +1,7 @@
 /**
  * A hole is a field whose value the device lacks offline. A result has null there, and a `NOT_SYNCED` error with the
  * field's path. The adapters fill holes with the values that the library has. A hole that remains in a non-null field
- * must not reach a component as an ordinary null, because components rely on the schema's types (W66).
+ * must not reach a component as an ordinary null, because components rely on the schema's types.
  */
 import type { GraphQLFormattedError } from 'graphql';
 import type { Result } from '../client/api/types.ts';

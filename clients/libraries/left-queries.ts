@@ -1,5 +1,5 @@
 /**
- * V87. A library keeps the last result of a query that is no longer used, and shows it at the next mount. A null that
+ * A library keeps the last result of a query that is no longer used, and shows it at the next mount. A null that
  * stands for a missing value would then show although the server has the value. So such a query keeps its watch until
  * the value has come.
  */

@@ -64,7 +64,7 @@ export class LiveQueries<Sent extends Request> {
     return this.#client.connection.glance() === 'other';
   }
 
-  /** V25. Resolves once the cache is that of the present user. Undefined if it is known to be. */
+  /** Resolves once the cache belongs to the current user (V25). Returns undefined if it is known to already. */
   lookAtUser(): Promise<unknown> | undefined {
     const { connection } = this.#client;
     return connection.glance() === 'same' ? undefined : connection.presentUser();
@@ -109,7 +109,7 @@ export class LiveQueries<Sent extends Request> {
     };
   }
 
-  /** W63. From now on, no new row pushes another out of this list of the query's first page. */
+  /** From now on, no new row pushes another out of this list of the query's first page. */
   keepRows(query: LiveQuery<Sent>, size: Size): void {
     query.keepRows(size);
     this.#schedule();

@@ -23,7 +23,7 @@ export class LiveQuery<Sent extends Request> {
   /** The first page before the last change. The app may still render it, and take its cursor from there. */
   formerFirst: ShownPage<Sent> | undefined;
   users = 0;
-  /** V87. Whether the library's cache may have a null for a value that the device has lacked. */
+  /** Whether the library's cache may have a null for a value that the device has lacked. */
   hasHole = false;
   readonly #first: Page<Sent>;
   readonly #newPage: (request: Sent) => Page<Sent>;

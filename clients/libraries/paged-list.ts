@@ -1,9 +1,11 @@
 /**
  * The pages that continue one list of a query.
- * W62. Each page begins where the page before it now ends. If a page kept its first cursor, a new row in an earlier
- *      page would push another row into the gap between the two.
- * W63. The rows that the list has shown stay. If new rows push them out of the last page, the list adds pages, and
- *      shows those up to the last known row. A list that has reached its end keeps reaching it.
+ *
+ * Each page begins where the page before it now ends. If a page kept its first cursor, a new row in an earlier page
+ * would push another row into the gap between the two.
+ *
+ * The rows that the list has shown stay. If new rows push them out of the last page, the list adds pages, and shows
+ * those up to the last known row. A list that has reached its end keeps reaching it.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { Result } from '../client/api/types.ts';

@@ -15,7 +15,7 @@ export const isNotSynced = ({ extensions }: GraphQLFormattedError): boolean => e
 export const isLocal = (result: Result | undefined): boolean =>
   result?.extensions.source === 'device' && Boolean(result.data) && (result.errors ?? []).every(isNotSynced);
 
-/** W81. Whether other queries may show later values of the result's objects. */
+/** Whether other queries may show later values of the result's objects. */
 export const isSuperseded = (result: Result | undefined): boolean => result?.extensions.superseded === true;
 
 /** Whether only the server could answer, and did not. The data of a cleared client must go instead. */

@@ -47,7 +47,7 @@ export async function presentMembersOf(
   return { ...members, push: { basedOn: null, writtenAt, isAll: true, since: stampFrom(savedAt), ...push } };
 }
 
-/** W33. Nobody knows what the users of the unsent edits had seen. @returns the changes of the progress */
+/** Nobody knows what the users of the unsent edits had seen. @returns the changes of the progress */
 export async function migrateFirstFormat(
   { checkpoint, isLoading, created = [], refused }: FirstFormat,
   { sentUpTo, unread }: Progress,

@@ -1,7 +1,7 @@
 /**
  * Migrates the writes that the adapters for TanStack DB up to 0.1.0 have stored beside the rows of a collection.
  *
- * W11. The first two releases stored a write without what its user had seen, and without saying whether it was ever
+ * The first two releases stored a write without what its user had seen, and without saying whether it was ever
  * sent. It must neither erase a newer edit nor count twice.
  */
 

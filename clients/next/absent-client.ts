@@ -1,4 +1,4 @@
-/** W80. What `useTideline` gives at the server: a client that opens nothing, and that hooks can render. */
+/** What `useTideline` gives at the server: a client that opens nothing, and that hooks can render. */
 
 import { failure } from '../client/api/results.ts';
 import type { Client, ClientStatus } from '../client/api/types.ts';

@@ -22,7 +22,7 @@ export function browserApollo(client: OperationClient, user: PresentUser, option
   const apollo = newApollo(options, { first: choosingLink(rendered), last: tidelineLink(client) });
   const isForeign = ({ extensions: { renderedFor } }: Result) =>
     typeof renderedFor !== 'string' || user.isOther(renderedFor);
-  // W82. A page hydrates before the device knows its user.
+  // A page hydrates before the device knows its user. Results that were rendered for another user are then dropped.
   user.subscribe(() => {
     if (rendered.drop(isForeign)) void apollo.cache.reset();
   });

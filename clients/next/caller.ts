@@ -1,4 +1,4 @@
-/** W80. As whom a request of Next.js asks Tideline. */
+/** The user and credentials with which the Next.js server calls Tideline for one request. */
 import { ignore } from '../../common/ignore.ts';
 import type { ConnectionOptions } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';

@@ -1,5 +1,8 @@
 'use client';
-/** The entry `tideline/next`: the device client under the App Router of Next.js. docs/internals/next.md. */
+/**
+ * The entry `tideline/next`: the device client under the App Router of Next.js. Server components, client components at
+ * the server, and the browser each get their own Apollo Client. Only the browser's uses the device client.
+ */
 import { useApolloClient } from '@apollo/client/react';
 import { ApolloNextAppProvider } from '@apollo/client-integration-nextjs';
 import { useRouter } from 'next/navigation.js';
@@ -76,7 +79,7 @@ export function useTideline<Collections = AnyCollections>(): Client<Collections>
 const never = () => false;
 const noChanges = () => never;
 
-/** W82. Takes a page away once its user has gone, and has the server render it for the next. */
+/** Hides a page that was rendered for another user than the current one, and has the server render it again. */
 function OwnPage({ owner, children }: { readonly owner: User | undefined; readonly children?: ReactNode }): ReactNode {
   const { client, user } = useTab();
   const router = useRouter();

@@ -1,6 +1,9 @@
 /**
- * W81. A query has two sources: the result that the server has rendered, and the client's own. It shows the later.
- * Once the client's result has replaced the rendered result, that never comes back.
+ * A query has two sources: the result that the Next.js server has rendered, and the device client's own. It shows the
+ * one with the later causality token, and never returns to the rendered result.
+ *
+ * The client's option `fresh` would not do. A fresh read falls back to stored rows when the network fails, and the
+ * device's replica may lag behind the one that answered the Next.js server.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { memoized } from '../../common/memoized.ts';

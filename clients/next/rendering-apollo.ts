@@ -11,7 +11,7 @@ import { type SealedRequest, unseal } from './sealed-request.ts';
 
 export function renderingApollo(request: SealedRequest | undefined, options?: MakeApolloOptions): ApolloClient {
   const apollo = newApollo(options, { first: askingOnce(), last: requestLink(() => unseal(request)) });
-  // W80. No query mounts at the server, so Apollo's timers would hold each request's data for 30 seconds.
+  // No query mounts at the server, so Apollo's timers would hold each request's data for 30 seconds.
   const suspense = { autoDisposeTimeoutMs: libraryLimits.unmountedMilliseconds };
   apollo.defaultOptions = { ...apollo.defaultOptions, react: { suspense } };
   return apollo;

@@ -1,4 +1,4 @@
-/** W80. At the server, each operation is one HTTP request as the page's user. Nothing outlives that request. */
+/** At the server, each operation is one HTTP request as the page's user. Nothing outlives that request. */
 import { ApolloLink, Observable } from '@apollo/client';
 import type { FormattedExecutionResult } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
@@ -52,7 +52,8 @@ export function requestLink(callerOf: () => Promise<Caller>): ApolloLink {
     if (kind === 'subscription')
       throw badInput('a subscription runs only in the browser: use it in a client component');
     const caller = await callerOf();
-    // W83. The browser's request has no token of the writes that its user has just made at another replica.
+    // The browser's request has no token for the writes that its user has just made at another replica, so a query
+    // catches up with the log.
     const current = { ...body, extensions: { ...body.extensions, catchUp: kind === 'query' } };
     const result = await ask(caller, current, { ...headers, ...(written && { 'causality-token': written }) });
     if (kind === 'mutation') written = tokenOf(result) ?? written;

@@ -1,5 +1,5 @@
 /**
- * W80. Client components cannot read the request while the server renders them, and their props go to the browser. So
+ * Client components cannot read the request while the server renders them, and their props go to the browser. So
  * the credentials travel encrypted, under a key that never leaves the process. No route takes a sealed value.
  */
 import { badInput } from '../connection/request-error.ts';

@@ -1,9 +1,9 @@
 /**
- * Posts one write until there is a verdict.
+ * Posts one write until the server commits or refuses it.
  *
- * W36. That one attempt wrote nothing says nothing of an earlier attempt that is still on its way. So before a key is
- * given up, a _fence_ uses it for a request that changes nothing. Either the fence counts, and no attempt can any more,
- * or an attempt has counted. A tab that finds its key fenced goes on under the next key.
+ * A refused attempt says nothing about an earlier attempt that is still on its way. So before an idempotency key is
+ * given up, a fence uses it for a request that changes nothing (W36). Either the fence is committed, and no attempt can
+ * be any more, or an attempt has been committed. A tab that finds its key fenced continues under the next key.
  */
 
 import { fenceDocument } from '../../common/fence-document.ts';
@@ -54,7 +54,7 @@ export interface DeliveryOptions {
   readonly signal: AbortSignal;
   readonly waiting: Waiting;
   readonly blockage: Blockage;
-  /** A24. Notes the client of an attempt. @returns its `causality.seen` */
+  /** Records the client name of an attempt. @returns the attempt's `causality.seen` */
   seen(client: string): object | undefined;
   /** @see Outbox.whileConnected */
   whileConnected(): object | undefined;
@@ -143,7 +143,10 @@ export class Delivery {
     return answer?.kind === 'deferred' ? { ...answer, deferral: 'unanswered' } : answer && 'fenced';
   }
 
-  /** W53. A control is a mutation too, so a site that takes only queries refuses nothing. */
+  /**
+   * The harmless requests that show whether the network blocks only this write. They are mutations too, so a site that
+   * accepts only queries causes no refusal.
+   */
   #controlsOf(user: RequestOptions['user'], signal: AbortSignal): Controls {
     const { connection, waiting } = this.#options;
     return {
@@ -164,7 +167,7 @@ export class Delivery {
     const { key, user: owner } = late ?? this.#write;
     const ended = new AbortController();
     const signal = anySignal([options.signal, ended.signal]);
-    // W40. A request without a user would take the token of whoever signs in.
+    // A request without a user would take the access token of whoever signs in next.
     const isReserved = owner === null && this.#write.formerUser !== undefined;
     const user = isReserved ? nobody : (owner ?? undefined);
     let [client, timesBehind, faults] = ['', 0, 0];
@@ -184,8 +187,9 @@ export class Delivery {
       const blocked = blockage?.verdict();
       if (blocked) throw blocked;
       throwIfAborted(signal);
-      // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
-      // Behind a round robin with a dead replica, a probe before each retry would take the living one each time.
+      // A write gets its idempotency stamp (W18) only once it can arrive, so a write that waits offline never expires.
+      // A retry sends no probe first: behind a round robin with a dead replica, the probe would take the living one
+      // each time.
       const isRetry = isOperation(request) && client !== '';
       const fresh = isRetry ? undefined : await clock.read({ user, signal, waiting });
       const since = mayRepeat ? undefined : (this.#since ?? fresh);

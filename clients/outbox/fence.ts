@@ -1,6 +1,6 @@
 /**
- * W36. Only the log decides which request has used a key. A replica that is cut off takes a fence into its journal,
- * although another replica may have committed an attempt, or may yet commit one. The token of its answer shows that.
+ * Checks that a fence is in the log (W36), which alone decides which request has used a key. A disconnected replica
+ * takes a fence into its journal, although another replica may commit an attempt. The token of its answer shows that.
  */
 import { textOfBase64Url } from '../../common/utf8.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';

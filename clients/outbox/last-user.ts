@@ -1,4 +1,7 @@
-/** W40. Who was signed in last. A write without a token may be that user's, as a token endpoint can fail. */
+/**
+ * Remembers who was signed in last. A write without an access token may be that user's, because a token endpoint can
+ * fail.
+ */
 import type { Connection } from '../connection/connection.ts';
 import type { User } from '../connection/users.ts';
 import { encryptions } from '../storage/encryption-port.ts';

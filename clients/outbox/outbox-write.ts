@@ -34,7 +34,7 @@ export interface Basis {
   readonly isExplicit?: true;
 }
 
-/** W8, W19. With these, an edit replaces only what its user had seen. */
+/** W8. With these, an edit replaces only what its user had seen. */
 export interface Causality extends Basis {
   /** Up to this time of `Outbox.now`, the caller waits for the server's result while the device is connected. */
   readonly awaitedUntil?: number | undefined;
@@ -42,7 +42,10 @@ export interface Causality extends Basis {
   readonly writtenAt: number;
   /** W41. Missing in the writes of released clients. */
   readonly moment?: EditMoment | undefined;
-  /** W10. Names a writer who has seen all that it wrote before. By default, all writes of a store share a name. */
+  /**
+   * The client name. The server lets a write replace all earlier writes with the same name. By default, all writes of a
+   * store share one.
+   */
   readonly client?: string | undefined;
 }
 
@@ -75,7 +78,7 @@ export interface Lease {
 export interface OutboxWrite {
   /** Unique, and the `Idempotency-Key` of its request. */
   readonly key: string;
-  /** V40. The key of the operation that this write retries, which is then its `Idempotency-Key`. */
+  /** The key of the operation that this write retries, which is then its `Idempotency-Key`. */
   readonly originalKey?: string | undefined;
   /** The name of the `WriteSource` that made it. */
   readonly source: string;
@@ -85,7 +88,7 @@ export interface OutboxWrite {
   readonly ids: readonly string[];
   /** Null until somebody signs in. */
   readonly user: User | null;
-  /** W39, W40. For a write without a token: who was signed in before, and may only have lacked their token. */
+  /** For a write without an access token: who was signed in before, and may only have lacked their token. */
   readonly formerUser?: User | undefined;
   /** The first release stored no user. */
   readonly isOwnerUnknown?: boolean;
@@ -94,7 +97,7 @@ export interface OutboxWrite {
   readonly address?: string | undefined;
   /** Missing in a placeholder, which keeps the turn for edits that its source stores itself. */
   readonly request?: WriteRequest;
-  /** A24. For a removal, the tokens of all collections as they were shown. */
+  /** For a removal, the tokens of all collections as they were shown. */
   readonly seen?: readonly string[] | undefined;
   /** Whether only its source can send it. */
   readonly needsSource?: boolean;
@@ -105,7 +108,7 @@ export interface OutboxWrite {
   readonly state: 'queued' | 'sent' | 'deferred' | 'refused' | 'accepted';
   /** Keeps other tabs from sending it. Two that do so anyway use the same key. */
   readonly lease?: Lease | undefined;
-  /** W36. How many of its idempotency keys are fenced. */
+  /** How many of the write's idempotency keys a fence has used up (W36). */
   readonly generation?: number;
   /** W18. The idempotency stamp from before its first attempt. */
   readonly since?: string | undefined;
@@ -113,14 +116,14 @@ export interface OutboxWrite {
   readonly acceptedAt?: string | undefined;
   /** V172. Since when the device's site is known to lack this operation, which a linked site has accepted. */
   readonly awaitedSince?: number | undefined;
-  /** V173. Whether it has been sent to a second site after the first had accepted it. */
+  /** Whether the operation has been sent to a second site after the first had accepted it. */
   readonly isResent?: boolean;
   /** Of the last time that it was deferred. */
   readonly deferral?: Deferral | undefined;
   readonly errors?: readonly GraphQLAnswerError[] | undefined;
-  /** W54. Of an operation's last failed attempt. */
+  /** The errors of an operation's last failed attempt, stored so that all tabs can show them. */
   readonly lastErrors?: readonly GraphQLAnswerError[] | undefined;
-  /** W55. The app has cancelled it after an attempt, so only its fence is sent. */
+  /** Set if the app has cancelled the operation after an attempt, so that only its fence is sent. */
   readonly isCancelling?: boolean;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The unsent writes of a connection, from all adapters, tabs and earlier pages. docs/internals/clients.md.
+ * The unsent writes of a connection, from all adapters, tabs and earlier pages.
  *
  *   source ──put──▶ WriteStore ──change──▶ Outbox ──▶ Sender of the user ──▶ server
  *      ▲               │  ▲                                   │
@@ -201,8 +201,9 @@ export class Outbox implements SenderHost {
   }
 
   /**
-   * A24. An adapter's removal that was made online names nothing: tokens stay old while their collections are quiet.
-   * An operation has one token for all, and names only the other clients of its page.
+   * The `causality.seen` of a removal: what its user has seen of the rows to which it may cascade. An adapter's removal
+   * that was made online sends none, because the tokens of quiet collections stay old. An operation has one token for
+   * all collections, and needs it only to list the other clients of its page.
    */
   seen({ seen: tokens, made, request }: OutboxWrite, client: string): object | undefined {
     this.#clients.add(client);
@@ -292,7 +293,8 @@ export class Outbox implements SenderHost {
       if (own?.user === null && this.#ownStores.has(store) && mayInherit(this.#user, own.formerUser)) unowned.push(key);
     }
     const user = isSomebody(this.#user) ? this.#user : null;
-    // W40. The writes without a user go to the user who returns, or those of a visitor to the first who signs in.
+    // Assigns the writes without a user to the previous user who returns, or, if there was none, to the first who signs
+    // in.
     if (user !== null && unowned.length > 0) {
       const give = (writes: readonly OutboxWrite[]) =>
         new Map(writes.map((write) => [write.key, { ...write, user: write.user ?? user, formerUser: undefined }]));

@@ -192,7 +192,9 @@ export class Sender {
     this.#report(undefined, 0);
   }
 
-  /** W7. Whether a refused write turns out to have passed edits that had no place in the queue. */
+  /**
+   * Whether a refused write has overtaken older edits that were not in the queue yet. Its refusal is then not final.
+   */
   async #findsOlder(write: OutboxWrite): Promise<boolean> {
     const searches = [...this.#host.sources].flatMap((source) => source.findUnqueued?.() ?? []);
     if (searches.length === 0) return false;

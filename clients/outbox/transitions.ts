@@ -6,9 +6,9 @@
  *               claimed │  ▼ deferred
  *                     deferred
  *
- * W5. Only the server's final verdict on a write, given to its user, takes it out unsent; but see W53 and W55.
- * W7. A refusal is not final if the write has passed an older write.
- * W17. A write that this replica cannot take now lets others pass, and keeps its key.
+ * W5. A write is given up only if the server refuses it for good, the network blocks it, or the app cancels it.
+ * A refusal is not final if the write has overtaken an older write, which it may need.
+ * A write that a disconnected replica cannot take is deferred: it lets others overtake it, and keeps its key.
  */
 import { erasureIn, unlessErased } from '../connection/refused-writes.ts';
 import {
@@ -94,7 +94,7 @@ export const isCancelled = (write: OutboxWrite): boolean => write.isCancelling =
 
 export const isUntried = ({ state, since }: OutboxWrite): boolean => state === 'queued' && since === undefined;
 
-/** W55. An operation that may be on its way needs a fence first. */
+/** Cancels a write. One that may already be on its way needs a fence first. */
 export function cancelled(write: OutboxWrite): OutboxWrite {
   if (isJudged(write)) return write;
   return isUntried(write) ? asCancelled(write) : { ...write, isCancelling: true };
@@ -169,7 +169,8 @@ export const mayHaveCounted = (verdict: Verdict): boolean =>
     : verdict.kind === 'accepted' || verdict.error.code === 'IDEMPOTENCY_EXPIRED';
 
 /**
- * V5. An operation that the server keeps failing at, or does not trust, is handed back, as it holds up all later ones.
+ * Whether to report an operation as refused because the server keeps failing on it, or does not trust its document. It
+ * would otherwise hold up all later ones (V5).
  * @param failures how often it has failed
  */
 export const endsOperation = (error: RequestError, failures: number): boolean =>

@@ -1,9 +1,9 @@
 /**
  * The unsent writes of one user, in the order in which they were made. Pure.
  *
- * W6. A write waits for all older writes, in any collection: a rule, a reference or a resolver may need them. It passes
- * only deferred writes, those that no tab sends, and operations that wait for an upload (V23) or for a document
- * that the site lacks (V174).
+ * A write waits for all older writes, in any collection: a rule, a reference or a resolver may need them. It passes
+ * only deferred writes, those that no tab sends, and operations that wait for an upload or for a document
+ * that the site lacks.
  */
 import type { OutboxWrite } from './outbox-write.ts';
 
@@ -90,8 +90,8 @@ export class WriteQueue {
   }
 
   /**
-   * W7. An unsent write that this write may need. Two that contain several edits may need each other. If the other is
-   * refused too, only their first edits count, so that they do not wait for ever.
+   * Finds an unsent write that this write has overtaken, and may need. Two writes that each contain several edits may
+   * need each other. If the other is refused too, only their first edits count, so that they do not wait for ever.
    */
   overtakenBy({ key, made }: OutboxWrite): OutboxWrite | undefined {
     const stuck = new Set<string>();

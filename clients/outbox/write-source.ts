@@ -21,9 +21,9 @@ export interface WriteSource {
   findUnqueued?(): Promise<unknown> | undefined;
   /** Whether the app has opened this source instead of a placeholder's own, so that nothing should wait for that. */
   replaces?(placeholder: OutboxWrite): boolean;
-  /** V23. Whether a write lets later ones pass for now. Call `Outbox.wake` when that changes. */
+  /** Whether later writes may overtake this write for now. Call `Outbox.wake` when that changes. */
   isAside?(write: OutboxWrite): boolean;
-  /** W50. Whether the server answers this write at once, so that a short silence may lead to a repetition. */
+  /** Whether the server answers this write at once, so that the request may be repeated after a short silence. */
   isPrompt?(write: OutboxWrite): boolean;
   /** V9. The version that a replica must have before it takes a write of this source. */
   readonly after?: () => string;
@@ -52,6 +52,6 @@ export interface LateRequest extends Pick<OutboxWrite, 'key' | 'user' | 'isOwner
   readonly token: string | undefined;
   /** May throw to end the turn. */
   readonly waiting: Waiting;
-  /** W18. Is awaited before the first attempt. */
+  /** Stores the write's idempotency stamp (W18). The first attempt waits for that. */
   storeStamp(since: string): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** W14, W15. Shows some writes of rows in a status: how many wait, why, and which were refused. */
+/** Shows an adapter's writes in its status: how many are waiting, why, and which were refused. */
 import { RefusedWrites, refusedRowsOf } from '../connection/refused-writes.ts';
 import { RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';

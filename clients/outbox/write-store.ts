@@ -1,9 +1,9 @@
 /**
  * The writes in one storage, which all tabs share, and this tab's copy of them.
  *
- * W35. A change that the storage does not take stays in the copy, is reported, and is stored again later. So a write is
+ * A change that the storage does not take stays in the copy, is reported, and is stored again later. So a write is
  * sent even if the device is full.
- * W37. A tab may end right after a commit, so it announces new writes within their transaction. What the other tabs
+ * A tab may end right after a commit, so it announces new writes within their transaction. What the other tabs
  * read then waits for that transaction.
  */
 
@@ -59,7 +59,7 @@ const entriesOf = (changes: WriteChanges): Map<string, unknown> =>
 
 export class WriteStore {
   readonly error = new WritableStore<StorageError | undefined>(undefined);
-  /** W10. The name under which its writes are sent. */
+  /** The client name under which this store's writes are sent. Writes under one name never conflict with each other. */
   client = newKey();
   answer: LastAnswer | undefined;
   /** W41. Undefined unless the device's clock was wrong at the last contact. */
@@ -126,7 +126,7 @@ export class WriteStore {
     this.#take([...keys], found);
   }
 
-  /** W41. For a later page that starts offline. A clock that stays right causes no transaction. */
+  /** Stores the clock's offset for a later page that starts offline (W41). A correct clock causes no transaction. */
   keepMeasurement(measurement: Measurement): void {
     const kept = measurement.offset === 0 ? undefined : measurement;
     if (kept === this.measured || this.#isCleared) return;
@@ -219,7 +219,7 @@ export class WriteStore {
     answer?: LastAnswer,
   ): Promise<boolean> {
     let [isMade, number] = [false, 0];
-    // W56. If a power cut undoes the end of a write, the write only ends again.
+    // A deletion needs no flush: if a power cut undoes it, the finished write is only finished once more.
     const durability = [...changes.values()].some((write) => write !== undefined) ? 'strict' : 'relaxed';
     const change = (found: Entries): Entries => {
       const others = along(found);

@@ -1,5 +1,5 @@
 /**
- * Y10. The server has one value for each room and WebSocket, but a page may show viewers and a text's cursors,
+ * The server has one value for each room and WebSocket, but a page may show viewers and a text's cursors,
  * too. So a value has named parts. The part without a name travels as it is while it is alone, for other clients.
  */
 

@@ -161,7 +161,7 @@ export class SharedRoom {
     }
   }
 
-  /** Y8. Sends the newest value until the server has it, and closes the room once it is left. */
+  /** Sends the newest value until the server has it, and closes the room once it is left. */
   async #send(): Promise<void> {
     if (this.#isSending) return;
     this.#isSending = true;
@@ -200,7 +200,7 @@ export class SharedRoom {
       if (offer !== seat.accepted) offers.set(seat, offer);
       if (offer === undefined) continue;
       if (isSomebody(this.#user)) offer.user ??= this.#user;
-      // Y9. A value may have a user's name in it.
+      // A value may contain its user's name, so a previous user's value is never sent.
       if (offer.user === undefined || offer.user === this.#user) parts.set(seat.part, JSON.parse(offer.json));
     }
     // In one order, so that an equal value is not sent again.

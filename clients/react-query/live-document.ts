@@ -101,7 +101,10 @@ function listIn(data: object | undefined, rootName: string): LiveList {
   return isList(list) ? list : {};
 }
 
-/** Rule L2 of docs/internals/live-queries.md. */
+/**
+ * Applies a live query's change to the previous result. It takes out the removed and moved documents, puts in the
+ * inserted and moved ones by ascending index, and replaces the updated ones.
+ */
 function changed(
   before: readonly unknown[],
   change: Required<Pick<LiveList, 'removed' | 'moved' | 'inserted' | 'updated'>>,

@@ -73,7 +73,7 @@ function reset(client: QueryClient): void {
 
 const userChecks = new WeakMap<Connection, () => void>();
 
-/** V25. Resets the live queries for each new user. @returns a function that looks for a new user at once */
+/** Resets the live queries for each new user (V25). @returns a function that checks for a new user at once */
 function resetForEachUser(client: QueryClient, connection: Connection): () => void {
   const known = userChecks.get(connection);
   if (known !== undefined) return known;

@@ -1,5 +1,5 @@
 /**
- * V96. What a user has typed into the fields of one client. A draft outlives its component until it is saved.
+ * What a user has typed into the fields of one client. A draft outlives its component until it is saved.
  * A saved draft stays until its field is left or shows another value. So further typing keeps its `basedOn`, and a save
  * that trims the text takes no space from under the cursor.
  */

@@ -1,4 +1,7 @@
-/** W63. Relay stores a `@connection` whatever its size is, so no new row pushes another out. */
+/**
+ * Finds the lists that Relay stores as a `@connection`. Such a list has no fixed size, so no new row may push another
+ * out.
+ */
 import { parse } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
 import { partsOf, valueAt } from '../libraries/data.ts';

@@ -1,5 +1,5 @@
 /**
- * W64. A mutation's `optimisticResponse` and `optimisticUpdater`, its guess, show until its result, as in plain Relay.
+ * A mutation's `optimisticResponse` and `optimisticUpdater`, its guess, show until its result, as in plain Relay.
  * Relay applies a guess anew after each write, so a live result that contains the mutation would show it twice:
  * - Once the device shows the mutation, the device's results lie over the guess.
  * - Other results may overtake the mutation's result. They wait for that result, but only briefly.
@@ -72,7 +72,7 @@ export class Guesses {
     }
   }
 
-  /** V25. A guess is data of the user who made it. */
+  /** Drops all optimistic updates, which are data of the user who made them (V25). */
   clear(): void {
     for (const { applied } of this.#guesses) applied.dispose();
     this.#guesses.clear();

@@ -102,7 +102,10 @@ class LiveEnvironment extends relay.Environment {
     return this.#queries.isOutdated() ? { status: 'missing' } : super.check(operation);
   }
 
-  /** V25. A hook reads without `check` if an equal hook is mounted. React is rendering, so others hear later. */
+  /**
+   * A hook reads without `check` if an equal hook is mounted, so this checks the user too (V25). React is rendering, so
+   * listeners are notified later.
+   */
   override lookup(selector: Parameters<Environment['lookup']>[0]): ReturnType<Environment['lookup']> {
     if (selector.owner.node.params.operationKind === 'query' && this.#queries.isOutdated()) this.#empty();
     const snapshot = super.lookup(selector);
@@ -136,7 +139,7 @@ class LiveEnvironment extends relay.Environment {
     });
   }
 
-  /** W64. The adapter applies the guess itself, so that no live result doubles it. */
+  /** The adapter applies the optimistic update itself, so that no live result shows the change a second time. */
   override executeMutation(config: Parameters<Environment['executeMutation']>[0]): Observable<GraphQLResponse> {
     const { operation, optimisticResponse: response, optimisticUpdater: updater } = config;
     this.#layersByVariables.set(operation.request.variables, { operation, response, updater });
@@ -161,7 +164,7 @@ class LiveEnvironment extends relay.Environment {
   }
 
   /**
-   * W69. Relay does not tell the network a query's fetch policy. But a hook that accepts stored data looks for them
+   * Relay does not tell the network a query's fetch policy. But a hook that accepts stored data looks for them
    * while its query is pending, and a `network-only` hook does not. So a query is fresh until a hook misses its data.
    */
   #query(request: Request, identifier: string, sink: Sink): () => void {

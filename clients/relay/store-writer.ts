@@ -78,7 +78,7 @@ export class StoreWriter {
   }
 
   /**
-   * W65. A mutation's updater may repeat what a live result already contains. An earlier result of the server lacks the
+   * A mutation's updater may repeat what a live result already contains. An earlier result of the server lacks the
    * mutation, and must not undo the updater.
    * @returns a function to call after the updater
    */
@@ -127,7 +127,7 @@ export class StoreWriter {
     }
   }
 
-  /** W66. The device may have added a row to a list that this query shares, before the server has sent its values. */
+  /** The device may have added a row to a list that this query shares, before the server has sent its values. */
   #lacksValues(query: Query): boolean {
     const result = query.shown[0]?.result;
     if (!result?.data) return false;

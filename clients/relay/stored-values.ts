@@ -1,4 +1,4 @@
-/** W66. Reads from Relay's store the value of a field that a result lacks. */
+/** Reads from Relay's store the value of a field that a result lacks. */
 import type {
   Environment,
   NormalizationField,

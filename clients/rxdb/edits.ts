@@ -1,9 +1,9 @@
 /**
  * What a document remembers of its unsent edits: when they were made, and what their user had seen. Pure.
  *
- * W31. An edit is based on the newest state that the copy has stored. But where the server's value is stored under an
+ * An edit is based on the newest state that the copy has stored. But where the server's value is stored under an
  * unsent edit, the user does not see it: that place keeps its token until it shows the server's value again.
- * W32. Edits that share a place are joined, with the older token and the later time. Others are sent one by one,
+ * Edits that share a place are joined, with the older token and the later time. Others are sent one by one,
  * unless they were made at about the same moment and have the same token.
  */
 

@@ -140,7 +140,7 @@ export class LocalCopy {
     await this.scan(null, (documents) => this.change([...documents.keys()], () => nothing));
   }
 
-  /** X44. Deletes the removed documents of which nothing is left to send. Call it while no push is under way. */
+  /** Deletes the removed documents of which nothing is left to send. Call it while no push is under way. */
   async purge(): Promise<void> {
     const { storageInstance, database } = this.#collection;
     const { originalStorageInstance: storage } = storageInstance;

@@ -22,14 +22,14 @@ export interface OwnerOptions {
   readonly closed: AbortSignal;
   /** Runs work between two steps of the replication. */
   betweenSteps(work: () => Promise<void>): Promise<void>;
-  /** W40. Somebody has signed in, so the edits without a token wait for the former user. */
+  /** Called when somebody else has signed in, so that the edits without an access token wait for the previous user. */
   keepEdits(): void;
 }
 
 interface Stored {
   /** Null before a user has claimed the collection, and after it was removed. */
   readonly user: User | null;
-  /** W40. Who was signed in last when the collection was edited without a user. */
+  /** Who was signed in last when the collection was edited without a user. */
   readonly formerUser?: User;
   /** How often the collection has changed hands. */
   readonly takeovers: number;
@@ -137,7 +137,7 @@ export class Owner {
     throw new BlockedError(finalErrors('UNAUTHENTICATED', `${problem}: give each user a database of their own`));
   }
 
-  /** W40. Keeps an edit without a token from all but the user who was signed in last. */
+  /** Reserves an edit without an access token for the user who was signed in last. */
   async #reserve(): Promise<void> {
     const { collection, connection } = this.#options;
     const formerUser = lastUserOf(connection, storeNameOf(collection));

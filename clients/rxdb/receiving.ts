@@ -1,7 +1,7 @@
 /**
  * Stores what the server has, under the unsent edits.
  *
- * W34. A change of a document is held back from its push until the changes have reached the write. Before the answer,
+ * A change of a document is held back from its push until the changes have reached the write. Before the answer,
  * nobody knows whether a counter includes the push. After it, an older state would take the edit off the screen.
  */
 

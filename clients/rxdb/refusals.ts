@@ -1,4 +1,4 @@
-/** W15. The refused edits of a collection, in RxDB's storage until the app dismisses them. Every tab shows them. */
+/** The refused edits of a collection, in RxDB's storage until the app dismisses them. Every tab shows them. */
 
 import type { RxCollection } from 'rxdb';
 import { Lock } from '../connection/lock.ts';

@@ -1,11 +1,11 @@
 /**
- * Makes pushes of the app's edits when the outbox gives a document its turn.
+ * Turns the app's edits of a document into pushes, when the outbox is ready to send that document.
  *
- * Why each edit counts once: a push is stored with its idempotency key before it is sent, and repeated as it is until
- * there is an answer. Only then do the pushed states become the known ones, and later edits are differences from them.
+ * Each edit is applied once: a push is stored with its idempotency key before it is sent, and is repeated unchanged
+ * until there is an answer. Only then do the pushed states become the base from which later edits are computed.
  *
- * W5. Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is
- * then handed them.
+ * Edits are undone only if the server refuses them for good, in a request of their own user. The app then gets them
+ * (W5).
  */
 import { newKey } from '../connection/random.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';

@@ -27,5 +27,8 @@ export interface ClientEncryption extends Encryption {
   readonly unlocked: Promise<void>;
 }
 
-/** V705. By the connection of a client. What shares the connection encrypts its own data with the client's key. */
+/**
+ * The encryption of each client, by its connection. An adapter that shares the connection encrypts its own data with
+ * the same key.
+ */
 export const encryptions = new WeakMap<object, ClientEncryption>();

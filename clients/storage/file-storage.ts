@@ -1,7 +1,7 @@
 /**
- * A device's data in a folder: the keys in LMDB, and the values in a file beside it. Each call is synchronous and holds
- * LMDB's write lock, so calls keep their order among all who open the folder.
- * X40. A value is on disk before its key commits, and is overwritten after its key has let go of it.
+ * A device's data in a folder: the keys in LMDB, and the values in a file beside it, because LMDB keeps the bytes of
+ * deleted values. Each call is synchronous and holds LMDB's write lock, so calls keep their order among all who open
+ * the folder. A value is on disk before its key is committed, and is overwritten with zeros once no key refers to it.
  */
 import { createHash } from 'node:crypto';
 import { closeSync, fsyncSync, mkdirSync, openSync } from 'node:fs';
@@ -92,7 +92,9 @@ function openFolder(path: string): Folder {
   }
 }
 
-/** W56. A new file is on disk only once the folders that lead to it are. Windows cannot flush a folder. */
+/**
+ * Flushes the folders that lead to a new file, without which the file is not durable. Windows cannot flush a folder.
+ */
 function flushNames(path: string, top: string): void {
   if (process.platform === 'win32') return;
   const folder = openSync(path, 'r');

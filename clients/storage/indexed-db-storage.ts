@@ -2,7 +2,10 @@ import { unwrap } from 'idb';
 import { Database } from './database.ts';
 import { type DeviceStorage, withOwnBytes } from './storage.ts';
 
-/** V59. The page copies values as it gets or puts them. So a large transaction spreads them over many tasks. */
+/**
+ * IndexedDB copies each value on the page's thread. So a large transaction is spread over many tasks, to keep the page
+ * responsive.
+ */
 const valuesPerRead = 64;
 const charactersPerTask = 1_000_000;
 

@@ -20,7 +20,7 @@ export function setLocalItem(name: string, item: object | undefined): boolean {
 }
 
 /**
- * V705. Stores an item encrypted, or not at all.
+ * Stores an item encrypted, or not at all.
  * @param label stays readable @returns false if the key is not at hand, or as `setLocalItem` does
  */
 export function setSealedItem(name: string, item: object, encryption: Encryption, label?: string): boolean {

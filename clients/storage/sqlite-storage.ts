@@ -11,7 +11,7 @@ import { type DeviceStorage, type Entries, StorageError, storageErrorOf, withOwn
 import { textOfValue, valueOfText } from './value-text.ts';
 
 /**
- * A value is a BLOB if it is bytes, and otherwise text. X41: a page of padding moves it out of the B-tree, where SQLite
+ * A value is a BLOB if it is bytes, and otherwise text. A page of padding moves it out of the B-tree, where SQLite
  * leaves copies of the rows that it rearranges, even with `secure_delete`.
  */
 const createTable =
@@ -21,10 +21,10 @@ const createTable =
 const patienceMilliseconds = 5_000;
 const retryMilliseconds = 10;
 
-/** X41. SQLite zeroes what a transaction deletes, and keeps no rollback journal after it. */
+/** SQLite zeroes what a transaction deletes, and keeps no rollback journal after it. */
 const overwriting = { 'main.secure_delete': 1, journal_size_limit: 0 };
 
-/** W56. Apps and drivers often choose NORMAL, with which a commit flushes no write-ahead log. 3 is EXTRA. */
+/** Apps and drivers often choose NORMAL, with which a commit flushes no write-ahead log. 3 is EXTRA. */
 const flushing = { ...overwriting, 'main.synchronous': 3, fullfsync: 1 };
 
 /** A checkpoint flushes two files, so the changes of this time share it. */
@@ -101,7 +101,7 @@ function withSettings<Result>(prepare: Prepare, settings: Record<string, number>
   }
 }
 
-/** X41. Empties the write-ahead log, unless the app makes its own checkpoints. @returns false if the log is in use */
+/** Empties the write-ahead log, unless the app makes its own checkpoints. @returns false if the log is in use */
 function checkpoint(prepare: Prepare): boolean {
   try {
     if (Number(pragma(prepare, 'wal_autocheckpoint')) === 0) return true;

@@ -7,7 +7,7 @@ export type Entries = ReadonlyMap<string, unknown>;
 export type StorageEnd = 'deleted' | 'lost';
 
 export interface ChangeOptions {
-  /** W56. `relaxed` is for copies of the server's data, which a power cut may undo. A storage may ignore it. */
+  /** `relaxed` is for copies of the server's data, which a power cut may undo. A storage may ignore it. */
   readonly durability?: 'strict' | 'relaxed';
 }
 

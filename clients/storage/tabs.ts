@@ -2,7 +2,7 @@
 import { flashLocalItem } from './local-items.ts';
 
 /**
- * W37. A closing tab still commits transactions after `pagehide`, but Chromium drops its last messages on a channel.
+ * A closing tab still commits transactions after `pagehide`, but Chromium drops its last messages on a channel.
  * @param mustArrive sends the message of such a tab through `localStorage` too, so that it may arrive twice
  */
 export type TellTabs<Message> = (message: Message, options?: { readonly mustArrive: boolean }) => void;

@@ -58,7 +58,10 @@ export class HeldRows {
     setTimeout(() => this.#evicted.delete(evicted), evictedMilliseconds).unref?.();
   }
 
-  /** V38. The changes that begin a new scope with the rows that other scopes have of it; none if these are few. */
+  /**
+   * The changes that start a new scope with the matching rows of other scopes, to shorten its load. There are none if
+   * such rows are few.
+   */
   async seedsOf(scope: KeyedScope): Promise<readonly ScopeChange[]> {
     const isAlike = ({ collection }: Pick<KeyedScope, 'collection'>) => collection === scope.collection;
     const lists = await this.#shownRows(isAlike);
@@ -67,7 +70,10 @@ export class HeldRows {
     return isMatch ? await inSlices(seedsAmong(lists, scope, isMatch)) : [];
   }
 
-  /** V36. By the key of each scope that needs a summary. A scope without rows, or with damaged rows, gets none. */
+  /**
+   * The summary of each scope that needs a comparison (V36), by the scope's key. A scope without rows, or with damaged
+   * rows, gets none.
+   */
   async summariesOf(tracks: readonly Track[]): Promise<ReadonlyMap<string, Summarised>> {
     const summaries = new Map<string, Summarised>();
     let roomBytes: number = syncLimits.summaryBytes;

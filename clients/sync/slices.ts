@@ -1,4 +1,4 @@
-/** V55. Runs long work in slices, between which the page handles input and paints. */
+/** Runs long work in slices, between which the page handles input and paints. */
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import { nextTask, sliceMilliseconds } from '../connection/next-task.ts';
 

@@ -16,7 +16,7 @@ import type { Track } from './track.ts';
 export type Phase =
   /** The scopes are not known yet. */
   | { readonly kind: 'idle' }
-  /** V34. `loads` counts those that have ended since the sync was last live. */
+  /** `loads` counts the loads that have ended since the sync was last live. */
   | { readonly kind: 'loading' | 'opening'; readonly loads: number }
   | { readonly kind: 'live' }
   /** A version comes in several events. */
@@ -30,7 +30,7 @@ export interface Whole {
   readonly token: string | undefined;
   /** The causality token; undefined until this reader has had a whole version. */
   readonly version?: string;
-  /** V9. The token that the device has given up. */
+  /** The token that the device has given up as lost, after replicas kept lacking its version (V9). */
   readonly lostToken?: string | undefined;
 }
 
@@ -80,7 +80,10 @@ export const needsSocket = ({ phase, run: main }: SyncState, run: number): boole
 export const tracksOf = (state: SyncState, run: number): readonly Track[] =>
   state.tracks.filter(({ lane }) => lane === (run === state.run ? 'main' : run));
 
-/** V51. The server does not get a token that the device has given up, so the device marks the scopes itself. */
+/**
+ * Marks the scopes as restored, so that their rows are saved before they change. The server cannot, because it does not
+ * get a token that the device has given up.
+ */
 export function lossMarksOf({ whole }: SyncState): readonly ScopeChange[] {
   const [lostToken] = whole.lostToken?.split('~') ?? [];
   return lostToken ? whole.scopes.map(({ key }) => ({ scope: key, lostToken })) : [];

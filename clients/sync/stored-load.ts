@@ -1,6 +1,6 @@
 /**
- * V35. Stores the pieces that wait for a whole version, each scope's with the place from which the scope resumes.
- * Nothing here is the only copy of anything, so a failure of the storage costs a download and no more.
+ * Stores the pieces of an unfinished load, with the point from which each scope resumes. Nothing here is the only copy
+ * of anything, so a failure of the storage costs only a download.
  */
 import { newKey } from '../connection/random.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
@@ -21,7 +21,7 @@ interface StoredState {
 /** Only this file writes the entry. */
 const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefined;
 
-/** The entry that names the tab that syncs (V6), and its value in this tab. */
+/** The storage entry that identifies the leading tab, and its value for this tab. */
 export interface Lead {
   readonly key: string;
   readonly tab: string;

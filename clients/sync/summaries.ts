@@ -32,7 +32,7 @@ const costOfFilter = (bytes: number) => 2.5 * bytes + 2_048;
 
 const rowsAtOnce = 32;
 
-/** Marks a row that the device keeps although its site has not sent it (V175). */
+/** Marks a row that the device keeps although its site has not sent it. */
 export const asKept = (row: SyncRow): SyncRow & { readonly isKept: true } => ({ ...row, isKept: true });
 
 export const isKept = (row: SyncRow): boolean => 'isKept' in row;

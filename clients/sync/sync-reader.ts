@@ -33,7 +33,7 @@ import { type AskedSync, runSync } from './sync-run.ts';
 import { changesIn } from './track.ts';
 import * as transitions from './transitions.ts';
 
-/** V3. @see Inclusions */
+/** The sync's interface to the record of which queued operations the rows include. @see Inclusions */
 export interface IncludedOperations {
   /** Resolves once `ask` may be called. */
   readonly loaded: Promise<void> | undefined;
@@ -325,7 +325,7 @@ export class SyncReader {
     this.#options.changed();
   }
 
-  /** V37. Tells the open subscription of the scopes that have loaded or left. If that fails, it opens again. */
+  /** Tells the open subscription of the scopes that have loaded or left. If that fails, it opens again. */
   async #amend(): Promise<void> {
     const { connection, mutations } = this.#options;
     const attempt = this.#amendable;

@@ -44,7 +44,7 @@ export function inputOf(track: Track, after?: string, summary?: Summary): object
   return summary ? { ...input, summary } : { ...input, anew: true };
 }
 
-/** V18. A window that has grown since its token names its former size. */
+/** A window that has grown since its token names its former size. */
 function scopeInputOf({ scope, resume }: Track): object {
   const { key, collection, where, orderBy } = scope;
   const first = sizeOf(scope);

@@ -1,6 +1,6 @@
 /**
- * Makes the attempts of one run, until its signal ends them.
- * V34. A load takes a compressed request of its own. It takes the socket only where such requests do not pass.
+ * Makes the attempts of one run of the sync, until its signal ends them. A load uses a compressed HTTP request of its
+ * own, so that live edits never queue behind it. It uses the socket only where such requests fail.
  */
 import { ignore } from '../../common/ignore.ts';
 import { modeDocument } from '../../common/sync-documents.ts';

@@ -13,7 +13,7 @@ export type Resume =
   | { readonly kind: 'summary'; readonly differences: number; readonly rounds: number; readonly hasArrived?: true };
 
 /**
- * V37. An added scope loads beside the main subscription, and then joins it:
+ * An added scope loads beside the main subscription, and then joins it:
  *
  *   waiting ──▶ (the number of its load's run) ──▶ loaded ──▶ joining ──▶ main
  *

@@ -29,7 +29,7 @@ export const initialState = (whole: Whole, manifest: HashedManifest | undefined)
   timesBehind: 0,
 });
 
-/** V35. Takes over the loads that an earlier leader has stored. Call it while the sync is idle. */
+/** Takes over the loads that an earlier leader has stored. Call it while the sync is idle. */
 export function restored(state: SyncState, stored: readonly Track[]): SyncState {
   const storedAs = ({ scope }: Track) => stored.find((track) => track.isShown && track.scope.key === scope.key);
   const shown = state.tracks.map((track) => storedAs(track) ?? track);
@@ -118,11 +118,14 @@ const loadsIn = (phase: Phase) => ('loads' in phase ? phase.loads : 0);
 export const asking = (state: SyncState): SyncState =>
   moved({ ...state, left: [] }, ({ lane }) => lane === 'loaded' || lane === 'joining', 'main');
 
-/** V37. The server is told of the scopes that have loaded or left. */
+/** The transition in which the open subscription is told of the scopes that have loaded or left. */
 export const amending = (state: SyncState): SyncState =>
   moved({ ...state, left: [] }, ({ lane }) => lane === 'loaded', 'joining');
 
-/** V38. @param seeds the rows of other scopes that may belong to this scope; none to load it from the start */
+/**
+ * Starts a new scope from the rows of other scopes.
+ * @param seeds the rows that may belong to this scope; none to load it from the start
+ */
 export function seeded(state: SyncState, key: string, seeds: readonly ScopeChange[]): SyncState {
   const seed = (track: Track): Track =>
     seeds.length === 0 ? { ...track, resume: { kind: 'start' } } : { ...seeds.reduce(changed, track), received: 0 };
@@ -141,7 +144,10 @@ export function received(state: SyncState, run: number, event: SyncEvent): SyncS
   return lane === 'main' ? { ...next, manifest: event.manifest ?? state.manifest, timesBehind: 0 } : next;
 }
 
-/** V1. After a whole version of the main subscription, the caller has handed its pieces over. */
+/**
+ * The transition for an event. After a complete version (V1) of the main subscription, the caller has handed its pieces
+ * over.
+ */
 export function advanced(state: SyncState, run: number, { hasMore, isLast, token, version }: SyncEvent): SyncState {
   if (run !== state.run) {
     return isLast ? scheduled(moved(state, ({ lane }) => lane === run, hasMore ? 'waiting' : 'loaded')) : state;

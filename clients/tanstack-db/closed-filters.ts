@@ -1,4 +1,4 @@
-/** X43. The stored rows of filters that are not open catch up in rounds, so a removed row does not stay in them. */
+/** The stored rows of filters that are not open catch up in rounds, so a removed row does not stay in them. */
 import { ignore } from '../../common/ignore.ts';
 import type { Connection } from '../connection/connection.ts';
 import { Reader, type Source, type Tokens } from '../connection/reader.ts';

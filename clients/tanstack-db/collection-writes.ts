@@ -198,12 +198,12 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   readonly #isPresent = (write: OutboxWrite | undefined): write is RowWrite<Row> =>
     this.#isOwn(write) && !this.#isWithheld(write) && (write.user === this.#user || this.#isHandedBack(write));
 
-  /** W40. Whether another user has signed in since a write was made without a token. */
+  /** Whether another user has signed in since a write was made without a token. */
   #isWithheld({ formerUser }: OutboxWrite): boolean {
     return formerUser !== undefined && formerUser !== this.lastUser;
   }
 
-  /** W39. Whether the present user may have made a write that was refused without a token. */
+  /** Whether the present user may have made a write that was refused without a token. */
   #isHandedBack({ state, user, formerUser }: OutboxWrite): boolean {
     return state === 'refused' && (user === null || formerUser === this.#user);
   }

@@ -1,7 +1,7 @@
 /**
  * What the user has seen of each row, and the conflicts that this state lists.
  *
- * W9. A write is based on what was shown, not on what has arrived. TanStack DB holds the server's changes back while a
+ * A write is based on what was shown, not on what has arrived. TanStack DB holds the server's changes back while a
  * write is open, and a write that is shown again over newer rows hides their values.
  */
 import { deepEquals, type SyncAppliedReceipt } from '@tanstack/db';
@@ -112,7 +112,7 @@ export class Seen {
     this.#hidden.clear();
   }
 
-  /** W16. Lists the conflicts that a write settles no longer, unless it is refused. */
+  /** Hides the conflicts that a write resolves. They are listed again if the write is refused. */
   settling({ key, rows }: Write<Identified>, sent: Promise<void>): void {
     if (this.#settling.has(key) || !rows.some(({ settles }) => settles !== undefined)) return;
     this.#settling.set(key, rows);

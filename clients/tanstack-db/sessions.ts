@@ -141,7 +141,10 @@ export class Sessions<Row extends Identified> {
     });
   }
 
-  /** W16. Resolves once the write is stored. @throws {RequestError} there is no such row, or no such path */
+  /**
+   * Resolves a conflict by writing a value. The promise settles once the write is stored.
+   * @throws {RequestError} there is no such row, or no such path
+   */
   async settle(id: string, path: string, value: unknown): Promise<void> {
     const collection = this.#run?.collection;
     const row = collection && rowOf(collection, id);
@@ -163,7 +166,7 @@ export class Sessions<Row extends Identified> {
     const maker = connection.user().then(async (seen) => {
       if (isSomebody(seen)) return seen;
       const user = this.#userAfter(await shown, seen) ?? (await run?.user);
-      // W40. Another user may have signed in during the look.
+      // Another user may have signed in while `accessToken` was running, and must not inherit the write.
       return user === nobody || mayInherit(user, lastUser) ? user : undefined;
     });
     const unsent = writes.add(rows, basis, maker);

@@ -70,7 +70,7 @@ export function syncAll<Row extends Identified>(
     const report = reports.waiting();
     const waiting: Waiting = (error, attempt) => {
       report(error, attempt);
-      // W25. A collection in error takes no writes until it has loaded. One that works offline must take them.
+      // A collection in error takes no writes until it has loaded. One that works offline must take them.
       const isInUse = stored !== undefined || reports.status.get().waiting > 0;
       const isStuck = error.code === 'NOT_FOUND' || (!isInUse && error.code !== 'UNAUTHENTICATED');
       if (isStuck && sink.collection.status === 'loading') sink.markError(error);

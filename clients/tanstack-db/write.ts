@@ -28,7 +28,7 @@ export interface Basis {
 
 export const noBasis: Basis = { token: nothingSeen, seenAt: -1 };
 
-/** W13. A token that the app has kept, and that may be of any age. */
+/** The basis for a token that the app has kept, such as from when a form opened. It may be of any age. */
 export const pinned = (token: string): Basis => (token === nothingSeen ? noBasis : { token, seenAt: 0 });
 
 export const isPinned = ({ seenAt }: Basis): boolean => seenAt === 0;

@@ -12,7 +12,7 @@ export function cacheBefore({ context }: Operation): CacheKind {
 }
 
 /**
- * W67. Reports each mounted query that an earlier exchange has answered. No later exchange gets such a query, so this
+ * Reports each mounted query that an earlier exchange has answered. No later exchange gets such a query, so this
  * listens to `operations$`, as urql's bindings for React do.
  */
 export function onCacheHit(

@@ -1,4 +1,4 @@
-/** W63. Finds the lists to which Graphcache's `updates` add rows. Any other list keeps its size. */
+/** Finds the lists to which Graphcache's `updates` add rows. Any other list keeps its size. */
 import type { Client } from '@urql/core';
 import type { Result } from '../client/api/types.ts';
 import { idOf, partsOf, valueAt } from '../libraries/data.ts';

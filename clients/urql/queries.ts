@@ -53,7 +53,10 @@ export class Queries {
     return this.#hasFormerUser && this.#queriesByKey.get(key)?.known === undefined;
   }
 
-  /** V25. Graphcache may answer from the entities of the present user's other queries, so this is never sure there. */
+  /**
+   * Whether the cache certainly has only a previous user's data for a query (V25). Graphcache may answer from the
+   * current user's other queries, so it is never certain there.
+   */
   hasOnlyFormerData(key: number): boolean {
     return this.#cache === 'document' && this.isCacheOutdated(key);
   }
@@ -78,7 +81,7 @@ export class Queries {
     else if (known && user === 'same' && this.#cache === 'none' && !isFresh) this.#publish(query, known);
   }
 
-  /** W67. Keeps a query live that the app's cache has answered. */
+  /** Keeps a query live that the app's cache has answered. */
   adopt(operation: Operation, data: Result['data']): void {
     const query = this.#mount(operation);
     query.known = { data, extensions: { source: 'server' } };
@@ -97,7 +100,7 @@ export class Queries {
   }
 
   /**
-   * W65. Graphcache's `updates` may repeat what a live result already contains.
+   * Graphcache's `updates` may repeat what a live result already contains.
    * @returns a function to call after they have run, which writes such results over them
    */
   beforeUpdate(): (result: Result) => void {
@@ -112,7 +115,7 @@ export class Queries {
     };
   }
 
-  /** W66. A mutation's result, with the scalars that it lacks and that a query in use has for the same rows. */
+  /** A mutation's result, with the scalars that it lacks and that a query in use has for the same rows. */
   filled(result: Result): Result {
     if (result.errors === undefined) return result;
     const parts = [...this.#watched].flatMap(({ known }) => partsOf(known?.data));
@@ -169,7 +172,10 @@ export class Queries {
     }
   }
 
-  /** W68. Graphcache may merge such pages. It may as well show one at a time, so a list of them has a limit. */
+  /**
+   * Whether a query is the next page of a list by offset, which Graphcache may merge. It may instead show one page at a
+   * time, so the number of watched pages is limited.
+   */
   #isNextByOffset(previous: Query, query: Query): boolean {
     if (this.#cache !== 'normalized' || !differByOffset(previous.page.request, query.page.request)) return false;
     return previous.list.length < libraryLimits.addedPages;
@@ -197,7 +203,7 @@ export class Queries {
       guarded(() => this.#tell(query));
   }
 
-  /** W63. Only Graphcache's `updates` make a list grow. */
+  /** Only Graphcache's `updates` make a list grow. */
   #followSize(query: Query): void {
     const cached = cachedWhileOffline(this.#urql, query);
     if (cached) {
@@ -230,7 +236,7 @@ export class Queries {
     }
   }
 
-  /** V87. An unmounted query whose last result lacks a value stays live, because its next mount shows that result. */
+  /** An unmounted query whose last result lacks a value stays live, because its next mount shows that result. */
   #needed(): Query[] {
     const isLeft = ({ isMounted, hasHole }: Query) => !isMounted && hasHole;
     const needed = [...this.#watched].filter((query) => query.isMounted || isLeft(query));
@@ -251,7 +257,7 @@ export class Queries {
   #publish(query: Query, result: Result): void {
     const { connection, status } = this.#client;
     query.isSeen ||= result.errors === undefined || result.extensions.stale === true;
-    // W66. An unsent write may have added the only row of a list that was seen before a restart.
+    // An unsent write may have added the only row of a list that was seen before a restart.
     const shown = query.isSeen || status.get().waiting > 0 ? withoutRowErrors(result) : result;
     const madeAt = this.#userChanges;
     const isOutdated = () => madeAt !== this.#userChanges || connection.glance() === 'other';
@@ -262,8 +268,9 @@ export class Queries {
   }
 
   /**
-   * V25. urql gives a new subscriber its last result, as a stale one.
-   * @param data null empties mounted hooks, too
+   * Replaces a query's result after a change of user (V25), because urql gives a new subscriber its last result as a
+   * stale one.
+   * @param data null empties mounted hooks too
    */
   #withdraw(query: Query, data?: null): void {
     const extensions = markBlank(() => this.#renewed(query));

@@ -23,9 +23,9 @@ export class Query {
   isOutdated = false;
   /** Whether the user has had all its values once, so that only new rows lack any. */
   isSeen = false;
-  /** V87. Whether urql's last data may have a null for a value that the device has lacked. */
+  /** Whether urql's last data may have a null for a value that the device has lacked. */
   hasHole = false;
-  /** W63. Whether the first data of the present watch have been compared with Graphcache's lists. */
+  /** Whether the first data of the present watch have been compared with Graphcache's lists. */
   isComparedWithCache = false;
   /** Whether a suspending hook has asked for the query. */
   suspends = false;
@@ -70,7 +70,7 @@ export class Query {
     const result = this.next?.seam && this.next.query.isWatched ? this.next.seam.result : own;
     const isAnswer = this.isAsked && answer !== undefined;
     if (result === undefined || (result === this.taken && !isAnswer)) return undefined;
-    // W63. The page is looking for a row that this result has pushed out.
+    // The page is looking for a row that this result has pushed out.
     if (this.page.isPending && result.data !== this.latest) return undefined;
     this.taken = result;
     this.hasHole = leavesHole(result, this.hasHole);

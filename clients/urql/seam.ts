@@ -1,5 +1,5 @@
 /**
- * W68. In urql, each page of a list is a query, and the app keeps the cursors. So a page that has a next page shows all
+ * In urql, each page of a list is a query, and the app keeps the cursors. So a page that has a next page shows all
  * rows up to that page, however many they have become, and keeps the cursor that leads there.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';

@@ -1,8 +1,8 @@
 /**
  * Carries the awareness of y-protocols over presence.
  *
- * Y7. A member has one state, under the client id that it names, unless that id is this client's or a member of another
- * subject has it or claims it, too. Then the state gets a random id. So nobody moves or removes another's cursor.
+ * Each member has one state, under the client id that it announces. If this client or a member of another user has that
+ * id, or announces it too, the state gets a random id. So nobody can move or remove another user's cursor.
  */
 import type { Awareness } from 'y-protocols/awareness';
 import { isRecord } from '../../common/is-record.ts';

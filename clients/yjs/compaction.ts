@@ -1,5 +1,5 @@
 /**
- * Y4. One transaction inserts a merged update and removes exactly the documents that went into it. These never
+ * One transaction inserts a merged update and removes exactly the documents that went into it. These never
  * change, and updates commute and may repeat. So it loses nothing, whatever others write or compact meanwhile.
  */
 

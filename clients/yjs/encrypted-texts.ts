@@ -1,4 +1,4 @@
-/** V705. The copies of texts beside an encrypted client: an index for each text, and an entry for each document. */
+/** The copies of texts beside an encrypted client: an index for each text, and an entry for each document. */
 import type { Tokens } from '../connection/reader.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import type { CacheDatabase, StorageReport } from '../storage/cache-database.ts';

@@ -1,7 +1,7 @@
 /**
  * Connects a Yjs document to a text: the documents `{ text, update }` of a collection with one value of `text`.
  *
- * Y2. Yjs shows an update only with all that it builds on. If the document may have something that the server has not,
+ * Yjs shows an update only with all that it builds on. If the document may have something that the server has not,
  * for whatever reason, the next edit takes that along.
  */
 
@@ -277,7 +277,7 @@ export class TidelineProvider {
     else this.#abandon();
   }
 
-  /** W40. A visitor's document passes on, unless it has unsent content that may be another user's. */
+  /** A visitor's document passes on, unless it has unsent content that may be another user's. */
   #mayPassTo(next: User, { user, copy }: Session): boolean {
     if (ownerOf(user) !== null) return false;
     if (mayInherit(next, formerUserOf(user))) return true;

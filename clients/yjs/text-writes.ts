@@ -2,8 +2,8 @@
  * The outbox's source for all texts of a collection. It lasts as long as its connection, so an edit is sent although
  * its text was closed.
  *
- * Y1. An edit is stored at once, belongs to its user, and stays until the server has it or its refusal is dismissed.
- * Y3. Others cannot see an update without those that it builds on. So a refused edit stays, and goes along with the
+ * An edit is stored at once, belongs to its user, and stays until the server has it or its refusal is dismissed.
+ * Others cannot see an update without those that it builds on. So a refused edit stays, and goes along with the
  * next edit of its text.
  */
 
@@ -124,7 +124,7 @@ export class TextWrites implements WriteSource {
     const { connection, offline } = this.#texts;
     const recalled = this.#lastUser ?? this.#encryption?.unlocked.then(() => storedUserOf(connection, offline));
     const [seen, lastUser] = await Promise.all([connection.user(), recalled, this.#started]);
-    // W40. Another user may have signed in since the look.
+    // Another user may have signed in since `accessToken` was called, and must not inherit the edit.
     return isSomebody(seen) || mayInherit(this.#user, lastUser) ? this.#user : visitorAfter(lastUser);
   }
 
@@ -243,7 +243,10 @@ export class TextWrites implements WriteSource {
     for (const text of new Set([...this.#statuses.keys(), ...this.edits.texts(user)])) this.#count(text);
   }
 
-  /** W39. The outbox gives a user only those edits without a token that still wait. */
+  /**
+   * Lists a visitor's refused edits for the returning user. The outbox itself passes on only the edits that are still
+   * waiting.
+   */
   #handBack(visitor: User, user: User): void {
     const refused = this.edits.texts(visitor).flatMap((text) => this.edits.refused(visitor, text));
     this.#store.put(refused.map(({ write }) => ({ ...write, user, formerUser: undefined })));

@@ -27,7 +27,7 @@ export const isWaiting = (edit: Edit): boolean => !isRefused(edit);
 
 const afterPrefix = `${nobody} after `;
 
-/** W40. Edits without a token are kept apart by who was signed in before, as they may be that user's. */
+/** Edits without a token are kept apart by who was signed in before, as they may be that user's. */
 export const visitorAfter = (formerUser: User | undefined): User => (formerUser ? afterPrefix + formerUser : nobody);
 
 export const formerUserOf = (user: User): User | undefined =>
@@ -42,7 +42,7 @@ export function writeOf(
   write: Omit<OutboxWrite, 'ids' | 'user' | 'made'>,
 ): OutboxWrite {
   const rows = [{ newDocumentState: { ...fields, _id: write.key, text, update: toBase64(update) } }];
-  // A24. With a causality, the server knows that a removal by this device had seen the edit.
+  // With a `causality`, the server knows that a later removal by this device had seen the edit.
   const request = {
     ...pushRequest(write.collection, { rows }, { basedOn: nothingSeen, writtenAt: time }),
     mayRepeat: true,

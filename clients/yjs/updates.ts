@@ -16,7 +16,7 @@ export function fromBase64(text: string): Uint8Array {
 }
 
 /**
- * Y5. Yjs integrates an update while it reads it, and one that fails halfway leaves the document broken. So nothing is
+ * Yjs integrates an update while it reads it, and one that fails halfway leaves the document broken. So nothing is
  * applied that has not been read to its last byte.
  * @returns undefined unless the value is an update in base64
  */
@@ -84,7 +84,7 @@ export function beyond(doc: Y.Doc, updates: readonly Uint8Array[]): Uint8Array |
 export const isEmpty = (doc: Y.Doc): boolean => doc.store.clients.size === 0;
 
 /**
- * Y6. The update that fills an empty document. Its client id is a hash of its content, so all who fill a text in the
+ * The update that fills an empty document. Its client id is a hash of its content, so all who fill a text in the
  * same way make the same update, which counts once. A fixed id would give different contents the same ids, and Yjs
  * would never converge.
  * @returns undefined if `fill` writes nothing

@@ -37,11 +37,11 @@ export const accessLimits = {
   auditedNameCharacters: 200,
   /** Entries of `extensions.access`: more than a person reads, and about 50 kB. */
   accessDecisions: 100,
-  /** A41. Between two attempts to record the guarded fields: well within the time between two deploys. */
+  /** The time between two attempts to record the guarded fields: well within the time between two deploys. */
   guardedFieldsRetryMilliseconds: 5_000,
 } as const;
 
-/** P110. How exactly a server keeps MAX_CUT_OFF_SECONDS. */
+/** How exactly a server keeps MAX_CUT_OFF_SECONDS. */
 export const cutOffLimits = {
   /** Each look reads the end of the log, as each heartbeat does. A short limit needs more looks. */
   lookMilliseconds: 1_000,

@@ -80,10 +80,10 @@ export const attachmentLimits = {
   unusedFirstLookMilliseconds: 10 * 60 * 1_000,
   /** Attachments that are looked at in one turn. */
   attachmentsPerTurn: 500,
-  /** U2. How long an attachment may be unused before it expires: long enough to undo the removal of a document. */
+  /** How long an attachment may be unused before it expires: long enough to undo the removal of a document. */
   unusedMilliseconds: 7 * 24 * 60 * 60 * 1_000,
   /**
-   * U4. How long an expired attachment, and bytes without an attachment, are kept: a replica that was cut off for a
+   * How long an expired attachment, and bytes without an attachment, are kept: a replica that was cut off for a
    * month may still bring documents that use them.
    */
   expiredKeepMilliseconds: 30 * 24 * 60 * 60 * 1_000,

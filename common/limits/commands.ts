@@ -5,7 +5,7 @@ export const commandLimits = {
   /** Documents, and bytes of JSON, in one import request. Each is a transaction, small enough not to block others. */
   importDocuments: 500,
   importBytes: 4 * mebibyte,
-  /** Q81. A file of this size is sorted by `_id`. A smaller one is written in a second or two in any order. */
+  /** A file of this size is sorted by `_id`. A smaller one is written in a second or two in any order. */
   importSortedBytes: 4 * mebibyte,
   /** The documents that the sort keeps in memory, as JSON. It puts more into a temporary file. */
   importRunBytes: 48 * mebibyte,

@@ -37,7 +37,7 @@ export const syncLimits = {
   effectCharacters: 64 * kibibyte,
   /** The changed values of one row that the server compares. With more, a skipped row counts as lost. */
   effectPaths: 32,
-  /** W96. The digests of replaced values in one queued operation: one for each field, and for each member of a map. */
+  /** The digests of replaced values in one queued operation: one for each field, and for each member of a map. */
   replacedDigests: 1_000,
   /** Documents that are read at once. */
   pageRows: 1_000,
@@ -51,16 +51,22 @@ export const syncLimits = {
 
 /** The limits by which a server plans and shares the loads of devices. */
 export const loadLimits = {
-  /** V124. To compare a row takes as long as to look at so many writes of others. */
+  /** Comparing one row by its digest takes as long as examining this many writes of other users. */
   writesPerComparedRow: 10,
-  /** V122. The memory of the rows that loads keep for colleagues: some 60,000 small ones. A scope may take half. */
+  /**
+   * The memory for the rows of first loads that are cached for other users: some 60,000 small rows. One scope may take
+   * half.
+   */
   keptLoadBytes: 48 * mebibyte,
   keptLoadNames: 10_000,
   /** The same for windows, whose documents it keeps, too. */
   keptWindowBytes: 16 * mebibyte,
   /** The filters and orders of scopes that are kept as GraphQL has read them. */
   keptFilterBytes: 8 * mebibyte,
-  /** V123. The rows that a load reads again in one turn. If more may differ, it reads all rows in steps. */
+  /**
+   * The rows that a load reads again in one turn to adapt another user's cached rows. If more may differ, it reads all
+   * rows in steps.
+   */
   adaptedRows: 2_000,
   /** A LIVE sync leaves the rest of a larger version to a load, which is compressed. */
   liveBytes: 256 * kibibyte,
@@ -81,7 +87,10 @@ export const autoSyncLimits = {
   scopeRows: 50_000,
   /** A window doubles up to this size to reach a cursor beyond its edge. */
   cursorRows: 1_024,
-  /** V69. So many variants of one query rank with the screens. */
+  /**
+   * This many variants of one query, such as the keystrokes of a search box, rank with other screens. Older ones are
+   * evicted first.
+   */
   variants: 8,
 } as const;
 

@@ -23,7 +23,7 @@ export const documentLimits = {
    */
   voidsInCell: 32,
   /**
-   * Concurrent writes of one field, beside which a write that was made earlier is refused (M34). Each write copies
+   * The most concurrent values of one field: a backdated write that would add another is refused. Each write copies
    * them, and a client that never takes a newer token would add one for ever.
    */
   siblings: 256,

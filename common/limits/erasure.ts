@@ -1,6 +1,6 @@
 import { mebibyte } from './units.ts';
 
-/** X20. Forgetting the bytes of erased documents. */
+/** Forgetting the bytes of erased documents. */
 export const forgettingLimits = {
   /** Of the records that a new file takes at a time: some milliseconds of work. */
   commitBytes: mebibyte / 2,

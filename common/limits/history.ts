@@ -2,9 +2,15 @@ import { mebibyte } from './units.ts';
 
 /** The limits of undo. */
 export const undoLimits = {
-  /** H25. Up to so many documents, an undo takes milliseconds, and so finds a moment in which nobody writes them. */
+  /**
+   * An undo of up to this many documents requires them to be unchanged. It takes milliseconds, and so finds a moment in
+   * which nobody writes them.
+   */
   requiredDocuments: 100,
-  /** H31. Far longer than a replica of a hub can lag and still append what a spoke sent. */
+  /**
+   * How long a hub keeps the claim that stops a spoke from undoing the same increment again. Far longer than a replica
+   * of a hub can lag and still append what a spoke sent.
+   */
   claimMilliseconds: 600_000,
   /** More than a person reads, in about 100 kB. */
   listedSkips: 1_000,
@@ -12,9 +18,15 @@ export const undoLimits = {
   samples: 10,
   /** A page of transactions ends with the transaction that passes so many versions: some tens of milliseconds. */
   searchedVersions: 2_000,
-  /** H24. An offline write reads so many versions of a document without a pause. */
+  /**
+   * The versions of a document that are searched for the original of a restored value (H24). An offline write reads
+   * this many without a pause.
+   */
   versionsWithOriginals: 32,
-  /** H35. Between two looks for removals that an undo has crossed. A look costs one search in an index. */
+  /**
+   * The time between two searches for removals that were concurrent with an undo (H35). Each costs one lookup in an
+   * index.
+   */
   lookMilliseconds: 500,
 } as const;
 

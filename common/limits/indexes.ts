@@ -9,10 +9,10 @@ export const indexLimits = {
   searchCandidates: 500_000,
   /** The fields of a text index: each adds a character to every key. */
   searchFields: 16,
-  /** Q102. A query that reads at most so many documents, or this share of all, waits for no unfinished index. */
+  /** A query that reads at most so many documents, or this share of all, waits for no unfinished index. */
   readWithoutWait: { documents: 1_000, share: 0.1 },
-  /** Q101. How long readers wait for one build of an index before they scan. Two such waits fit into a view's life. */
+  /** How long readers wait for one build of an index before they scan. Two such waits fit into a view's life. */
   waitMilliseconds: 20_000,
-  /** Q86. New documents of a burst that defers indexes: in all, and in each interval of `keepMilliseconds`. */
+  /** The new documents of a burst that defers index updates: in all, and in each interval of `keepMilliseconds`. */
   burst: { least: 10_000, most: 2_000_000, perTick: 500 },
 } as const;

@@ -1,6 +1,6 @@
 /** The limits of jobs, which work outside of requests. */
 export const jobLimits = {
-  /** O30. A replica that is silent for longer has lost its jobs. With one look, another has them within 5 s. */
+  /** A replica that is silent for longer has lost its jobs (O30). Another replica then takes them within 5 s. */
   jobLeaseMilliseconds: 3_000,
   /** How often a holder renews a lease, and the other replicas try to take it. */
   jobLeaseLookMilliseconds: 500,
@@ -15,7 +15,9 @@ export const scheduleLimits = {
   /** Long enough for a nightly report. All attempts must end within the day for which their keys last. */
   usualTimeoutSeconds: 600,
   longestTimeoutSeconds: 4 * 60 * 60,
-  /** O51. For one due time at one replica. With these delays, they bridge an outage of two and a half minutes. */
+  /**
+   * The attempts for one due time at one replica. With these delays, they bridge an outage of two and a half minutes.
+   */
   attempts: 5,
   retryMilliseconds: [10_000, 80_000],
   /** Timers do not follow a wall clock that is set, or a machine that sleeps. */
@@ -24,14 +26,20 @@ export const scheduleLimits = {
 
 /** The limits of the expiry of documents. */
 export const expiryLimits = {
-  /** O53. A prolongation reaches the log in this time, also from a replica whose clock is somewhat behind. */
+  /**
+   * How long an expired document stays, so that a write that postpones its expiry can reach the log, also from a
+   * replica whose clock is somewhat behind.
+   */
   graceMilliseconds: 10_000,
   /** A look costs one search in an index. */
   lookMilliseconds: 2_000,
-  /** O52. Documents of one transaction, and its writes by `onRemove`: other commits wait some milliseconds. */
+  /** Documents of one transaction, and its writes by `onRemove`: other commits wait some milliseconds. */
   batch: 200,
   steps: 1_000,
-  /** O54. How soon a removal that was refused is tried again. Documents with an earlier instant wait as long. */
+  /**
+   * How soon a refused removal is tried again. Documents that get an expiry time before the place that the job has
+   * reached wait as long.
+   */
   retryMilliseconds: 30_000,
 } as const;
 

@@ -28,8 +28,11 @@ export const lineLimits = {
   overdueMilliseconds: 30_000,
   /** A mutation is refused as blocked no sooner, so that a proxy's passing fault can end. */
   blockedMilliseconds: 20_000,
-  /** A47. How long a device waits to hear whose cookie it has: some round trips on a poor line. */
+  /** How long a device waits for the server to say whose cookie it has: some round trips on a poor network. */
   cookieUserMilliseconds: 3_000,
-  /** A47. An unanswered question about the cookie is asked again after this time, as an idle tab hears nothing else. */
+  /**
+   * If the server has not said whose cookie it is, the device asks again after this time, because an idle tab makes no
+   * other request.
+   */
   cookieRetryMilliseconds: 15_000,
 } as const;

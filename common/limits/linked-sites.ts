@@ -2,14 +2,14 @@ import { kibibyte, mebibyte } from './units.ts';
 
 /** The limits of what a hub and its spokes exchange. */
 export const siteLimits = {
-  /** S4. The writes that a spoke keeps for its hub, as a journal does. Their index takes some 100 bytes for each. */
+  /** The writes that a spoke keeps for its hub, as a journal does. Their index takes some 100 bytes for each. */
   backlogBytes: 1024 * mebibyte,
   backlogTransactions: 1_000_000,
-  /** S4. How long a confirmed write stays, for a hub that is restored from a backup. */
+  /** How long a confirmed write stays, for a hub that is restored from a backup. */
   confirmedMilliseconds: 7 * 24 * 60 * 60 * 1_000,
   /** S12. With more unconfirmed writes, refreshes wait: each would replay them. */
   replayedTransactions: 10_000,
-  /** S6. One message of writes, and the messages that may be unanswered. A larger transaction goes alone. */
+  /** One message of writes, and the messages that may be unanswered. A larger transaction goes alone. */
   pushTransactions: 1_000,
   pushBytes: mebibyte,
   pushesAtOnce: 32,
@@ -26,14 +26,17 @@ export const siteLimits = {
   /** S22. The refused writes that a hub keeps of one spoke. A further one ends the connection. */
   refusedWrites: 100_000,
   refusedCharacters: 256 * mebibyte,
-  /** S2. The connections of one spoke at one replica. A further one ends the oldest. */
+  /** The connections of one spoke at one replica. A further one ends the oldest. */
   connections: 2,
   /** S10. A page of documents, and the pages that the spoke has not taken yet. */
   pageDocuments: 1_000,
   pageBytes: mebibyte,
   unreadMessages: 1_000,
   unreadBytes: 8 * mebibyte,
-  /** S10. The documents that wait for a slow spoke. With more, it is disconnected, and compares. */
+  /**
+   * The changed documents that may wait for a slow spoke. With more, the hub disconnects it, and the sites run a
+   * comparison (S10).
+   */
   waitingDocuments: 200_000,
   /** S10. The documents of a range with one digest, and the ranges of one request. */
   rangeDocuments: 32,
@@ -41,17 +44,20 @@ export const siteLimits = {
   /** S10. How often the cursor of an idle spoke moves, and how often a spoke compares in any case. */
   idleMilliseconds: 30_000,
   comparisonMilliseconds: 7 * 24 * 60 * 60 * 1_000,
-  /** S13. The documents of a refresh that one transaction has, and the memory that they take. */
+  /** The documents of a refresh that one transaction has, and the memory that they take. */
   refreshDocuments: 10_000,
   refreshBytes: 8 * mebibyte,
-  /** S13. How long a replica leaves a large refresh to the bridge that began it. */
+  /** How long other replicas wait before they continue a large refresh that the connected replica has begun. */
   placingMilliseconds: 5_000,
   /**
-   * S65. How long a roaming client waits for a token of another site. A working link needs one round trip. After a
-   * second, a device would suspect that the network blocks its mutation.
+   * How long a client that has changed sites waits for a token of the other site. A working link needs one round trip.
+   * After a second, a device would suspect that the network blocks its mutation.
    */
   otherSiteMilliseconds: 750,
-  /** W97. Of a write that replaces what its user saw at a spoke: that spoke's origins, and the paths in a document. */
+  /**
+   * For a write that replaces what its user saw at a spoke: how many of that spoke's origins, and how many paths of a
+   * document, it records.
+   */
   seenOrigins: 16,
   seenPaths: 64,
   /** S19. The origins whose unconfirmed writes a token names: some 50 characters each. */
@@ -65,22 +71,25 @@ export const siteLimits = {
   /** S19. The questions of one connection that wait at the hub, and the answers that a spoke keeps. */
   openQuestions: 1_000,
   answers: 128,
-  /** S19. The positions of the hub whose marks a spoke keeps, and those that one page brings: up to 4 bytes each. */
+  /** The hub's positions whose chain hashes a spoke keeps, and those that one page brings: up to 4 bytes each (S19). */
   keptMarks: 1_000_000,
   pageMarks: 100_000,
-  /** S17. The documents of which a replica remembers that they left the scope, and were not removed. */
+  /** The documents of which a replica remembers that they left the scope, and were not removed. */
   departures: 20_000,
-  /** S33. How long a hub knows that a document was in a scope, beyond the lag of its slowest spoke. */
+  /** How long a hub knows that a document was in a scope, beyond the lag of its slowest spoke. */
   departureMilliseconds: 7 * 24 * 60 * 60 * 1_000,
   departureSweepMilliseconds: 60 * 60 * 1_000,
-  /** S33. The former values that it keeps of one document, and what they may add to one transaction. */
+  /** The previous values that a hub keeps of one document, and the characters that they may add to one transaction. */
   departureNotes: 256,
   departureCharacters: 8 * mebibyte,
-  /** S35. The dependents that one transaction takes. Each may leave a note for its own dependents. */
+  /**
+   * The dependents of a spoke's removal that the hub handles in one transaction. Each may leave a note for its own
+   * dependents.
+   */
   cascadeDocuments: 500,
-  /** S36. How often a spoke looks whether a collection that it holds back can be shared. */
+  /** How often a spoke checks whether a collection that it keeps local can be shared. */
   obstacleMilliseconds: 10_000,
-  /** S15, S38. How long an operator's acceptance of a loss holds, or the request for a spoke's copies. */
+  /** S15. How long an operator's acceptance of a loss holds, or the request for a spoke's copies. */
   acceptanceMilliseconds: 60 * 60 * 1_000,
 } as const;
 
@@ -100,11 +109,11 @@ export const linkStatusLimits = {
   /** The refused writes of one page, as each may have half a document of values; and those of one dismissal. */
   refusedPage: 100,
   dismissals: 1_000,
-  /** S50. How long one request applies refused writes: well within the time-outs of clients and proxies. */
+  /** How long one request applies refused writes: well within the time-outs of clients and proxies. */
   applyingMilliseconds: 10_000,
 } as const;
 
-/** S2, S22. The WebSocket between a spoke and its hub. */
+/** S22. The WebSocket between a spoke and its hub. */
 export const linkLimits = {
   /** How often each end sends a ping, and after how many without a byte from the other it gives the link up. */
   pingMilliseconds: 5_000,

@@ -10,7 +10,7 @@ export const liveLimits = {
   statusMilliseconds: 1_000,
   /**
    * Documents that a live query may find when it is opened, if it keeps all of them in memory: some 100 MB of small
-   * ones. A rule may find as many behind a reference, as a live query watches them (A14).
+   * ones. A rule may find as many behind a reference, as a live query watches them.
    */
   liveDocuments: 100_000,
   /**
@@ -18,15 +18,24 @@ export const liveLimits = {
    * 250 MB of small ones.
    */
   liveReads: 250_000,
-  /** A31. A user's own documents behind one `some`, read in one turn. With more, each write needs a lookup. */
+  /**
+   * A user's own documents behind one `some`, such as memberships, that are read in one turn and kept in memory. With
+   * more, each write needs a lookup for this user.
+   */
   grantDocuments: 2_000,
-  /** A36. The JSON of a first event that is kept for colleagues. Its reads take several times as much. */
+  /**
+   * The JSON of a first event that is kept for other users who subscribe to the same. Its reads take several times as
+   * much.
+   */
   keptFirstCharacters: 256 * kibibyte,
   /** A live aggregate keeps its groups and all numbers behind a minimum or maximum: some four million fit. */
   liveAggregateBytes: 64 * mebibyte,
   /** Changes since a resuming reader's token, which are applied in one turn. After more, it gets the whole result. */
   resumedChanges: 4_000,
-  /** V120. The writes in the index of one crowd: some 30 MB, and eight minutes at 200 writes a second. */
+  /**
+   * The recent writes that are indexed for reconnecting devices, for each form of rule: some 30 MB, and eight minutes
+   * at 200 writes a second.
+   */
   indexedWrites: 100_000,
   /** Writes to one collection that are checked for lost rights at a cache's hit. After more, the query is cheaper. */
   cachedResultChanges: 200,
@@ -37,7 +46,7 @@ export const liveLimits = {
   /** The changes that pages of `changes` have found for the pages after them, of all clients together: some 20 MB. */
   keptListings: 200_000,
   /**
-   * Q42. The history of the fields that rules read, for each collection that is synced under a rule: its records, the
+   * The history of the fields that rules read, for each collection that is synced under a rule: its records, the
    * bytes of one, and of all that a request reads. Most take under a hundred bytes; a map of some hundred members fits.
    */
   fieldHistory: { records: 100_000, bytes: 16 * kibibyte, readBytes: 8 * mebibyte },

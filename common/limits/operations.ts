@@ -49,19 +49,19 @@ export const operationLimits = {
   catchUpMilliseconds: 1_000,
   /** `causality.client`, the name of a writer: room for a UUID and a prefix. Only its hash is stored. */
   clientNameCharacters: 128,
-  /** A24. How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */
+  /** How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */
   clientClockMilliseconds: 3_000,
   /** A write that arrives later after its `writtenAt` has waited for the network, whatever `causality.online` says. */
   onlineWriteMilliseconds: 2_000,
   /** How long an outdated client waits between attempts: it costs little, and notices a rollback soon. */
   upgradeRetrySeconds: 10,
-  /** A24. The tokens, and the clients, of `causality.seen`: about one for each collection of an app. */
+  /** The tokens, and the clients, of `causality.seen`: about one for each collection of an app. */
   seenItems: 32,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
 } as const;
 
-/** W90. When a queued write is handed back whose error is only assumed to be temporary. */
+/** These limits decide when a queued write is refused for good, if its error is only assumed to be temporary. */
 export const refusalLimits = {
   /** Most refusals end within these attempts, and a control would use up more of a limiter's budget. */
   attemptsWithoutControl: 3,

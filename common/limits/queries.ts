@@ -20,7 +20,7 @@ export const queryLimits = {
   searchFieldWords: 10_000,
   /** Variants of these words that the index takes, such as `wifi`: pairs of 10,000 words could be millions. */
   searchFieldVariants: 20_000,
-  /** Q69. The characters of ASCII that are split without a pause: some ten milliseconds. */
+  /** The characters of ASCII that are split without a pause: some ten milliseconds. */
   longTextEffort: 128 * kibibyte,
   /** The words of long texts whose counts are kept: some 20 MB, enough for a document before and after a write. */
   keptWords: 330_000,

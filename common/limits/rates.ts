@@ -11,7 +11,7 @@ export const rateLimits = {
   clientCostBurst: 1 / 2,
   /** The smallest operation takes as long as ten objects of a page. */
   costOfOperation: 10,
-  /** Q50. The time that a client gets at each replica in a minute: a tenth. */
+  /** The processor time that a client gets at each replica in a minute: a tenth. */
   clientMillisecondsPerMinute: 6_000,
   /** With less, a client that has used up its reserve would wait for more than a minute. */
   leastClientMillisecondsPerMinute: 1_000,

@@ -39,9 +39,9 @@ export const sinkLimits = {
   /** What is read of a receiver's answer, and what is kept of it or of an error's message. */
   answerBytes: 64 * kibibyte,
   problemCharacters: 500,
-  /** O8. Of one sink. More than these are an outage, not bad events, so the sink waits. */
+  /** The dead letters of one sink. More than these mean an outage, not bad events, so the sink waits. */
   deadLetters: 1_000,
-  /** O32. Writes of handlers, each caused by the one before. A longer chain is a loop. */
+  /** Writes of handlers, each caused by the one before. A longer chain is a loop. */
   chain: 8,
   /** The events of one page of a feed, and the open streams of one replica and of one client there. */
   feedEvents: 1_000,

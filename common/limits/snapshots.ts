@@ -50,15 +50,15 @@ export const bucketLimits = {
   putsAtOnce: 32,
   /** Nothing waits for them, so they need few connections. */
   deletesAtOnce: 8,
-  /** N9. The most chunks in one turn, some 10 ms each: once the log has grown by half of its bound. */
+  /** The most chunks in one turn, some 10 ms each: once the log has grown by half of its bound. */
   chunksPerTurn: 32,
-  /** N12. The log that a loader keeps while it loads chunks: on a disk, two hours of writes at 2 MB/s. */
+  /** The log that a loader keeps while it loads chunks: on a disk, two hours of writes at 2 MB/s. */
   logAheadBytes: { onDisk: 16 * 1_024 * mebibyte, inMemory: 512 * mebibyte },
-  /** N12. Requests for one chunk, a heartbeat apart. Then the load starts over, as the snapshots may have moved. */
+  /** Requests for one chunk, a heartbeat apart. Then the load starts over, as the snapshots may have moved. */
   chunkAttempts: 120,
 } as const;
 
-/** P101. The start from a copy. */
+/** The start of a replica from a copy of another's store (`SEED_FROM`). */
 export const seedLimits = {
   /** How long the peer may wait for its next checkpoint, which usually takes a second. */
   waitMilliseconds: 5_000,

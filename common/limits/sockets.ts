@@ -8,7 +8,10 @@ export const socketLimits = {
   /** WebSockets in total, subscriptions per socket, and how long a socket may wait before connection_init. */
   sockets: 20_000,
   subscriptionsPerSocket: 1_000,
-  /** L79. How long joins leave every turn to sockets that arrive. Clients give up after some tens of seconds. */
+  /**
+   * How long handshakes and new subscriptions give way to all arriving sockets. Clients give up after some tens of
+   * seconds.
+   */
   handshakeWaitMilliseconds: 10_000,
   connectionInitMilliseconds: 5_000,
   /** Unsent bytes of a connection at which the next response or event ends it: its client does not read. */
@@ -23,11 +26,14 @@ export const socketLimits = {
   frameOverheadBytes: 512,
   /** Messages other than operations: a ping, a pong or a connection_init with a token needs no more. */
   plainMessageCharacters: 64 * kibibyte,
-  /** Subscriptions in total. One that shares its topic takes about 2 kB, besides its socket; see L80 for others. */
+  /**
+   * Subscriptions in total. One that shares its topic takes about 2 kB, besides its socket. `subscribedHeapShare`
+   * limits larger ones.
+   */
   subscriptions: 100_000,
-  /** L79. The share of the heap for subscriptions that wait for their start. */
+  /** The share of the heap for subscriptions that wait for their start. */
   waitingHeapShare: 0.15,
-  /** L80. New subscriptions are refused at this part of the heap at which writes are refused. */
+  /** New subscriptions are refused at this part of the heap at which writes are refused. */
   subscribedHeapShare: 0.8,
   /** The query and variables of one subscription together: they are kept as long as it is open. */
   subscriptionCharacters: mebibyte,
@@ -35,13 +41,16 @@ export const socketLimits = {
   connectionUnsentBytes: 64 * kibibyte,
   /** Frames up to this size are copied for each reader; larger ones are shared, at the price of a second write. */
   copiedFrameBytes: 4 * kibibyte,
-  /** L86. A longer message goes in pieces, if its client asks for that. A piece takes two seconds at 32 kbit/s. */
+  /** A longer message goes in pieces, if its client asks for that. A piece takes two seconds at 32 kbit/s. */
   wholeMessageCharacters: 16 * kibibyte,
   pieceCharacters: 8 * kibibyte,
   /** How long a client may read nothing, besides the time that a slow line needs for the bytes already sent. */
   unreadMilliseconds: 10_000,
   slowestBytesPerSecond: 16 * kibibyte,
-  /** L86. A reader of pieces pings while it reads. It gets this much longer for its next ping, at any speed. */
+  /**
+   * A client that receives a message in pieces pings while it reads. It gets this much longer for its next ping, at any
+   * speed.
+   */
   reportMilliseconds: 30_000,
   /** The interval at which the progress of each connection is checked: short enough for the limits above. */
   lookMilliseconds: 3_000,
@@ -51,7 +60,7 @@ export const socketLimits = {
   systemBufferBytes: 10 * mebibyte,
   /** Events that may wait on a connection behind one that is still being executed, before they are merged. */
   queuedEvents: 1_024,
-  /** L89. How long events may wait there, before later ones are merged. */
+  /** How long events may wait for their execution on an overloaded server, before later ones are merged. */
   queuedMilliseconds: 1_000,
   /** A cache of first events, for clients that subscribe to the same at once: after a restart there are many. */
   sharedFirstBytes: 16 * mebibyte,

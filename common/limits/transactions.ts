@@ -4,11 +4,11 @@ import { kibibyte, mebibyte } from './units.ts';
 export const transactionLimits = {
   /** One encoded transaction. Redis runs its append in one go, during which all other clients wait. */
   transactionBytes: 32 * mebibyte,
-  /** P93, P97. The most documents that are committed or applied without a pause: some ten milliseconds. */
+  /** The most documents that are committed or applied without a pause: some ten milliseconds. */
   appliedDocuments: 1_000,
   /**
-   * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and
-   * some 40 MB; a swap without such a list ends the operations that are reading.
+   * The most differing documents that a replica lists as changes when it swaps its state for a loaded one. They take
+   * one turn, of up to half a second, and some 40 MB. A swap without such a list ends the operations that are reading.
    */
   swappedDocuments: 20_000,
   /** One transaction in memory, in its wire form: several documents of the maximum size. */
@@ -20,7 +20,7 @@ export const transactionLimits = {
   mergedMemoryFactor: 4,
   /** Of the heap beyond fixedHeapBytes, a decoded document or transaction may take this share, if that is more. */
   decodedHeapShare: 2 / 3,
-  /** M25. What one write may add to a document that is already too large: enough for the stamps of changed values. */
+  /** What one write may add to a document that is already too large: enough for the stamps of changed values. */
   oversizedGrowthBytes: 4 * kibibyte,
   /** A transaction decoded from bytes: twice what a replica writes, as a later version may estimate differently. */
   foreignTransactionMemoryBytes: 512 * mebibyte,
@@ -44,7 +44,7 @@ export const transactionLimits = {
   rulings: { positions: 1_024, documents: 16_384 },
 } as const;
 
-/** S60 to S63. What a hub keeps about requests that a device may have sent to several sites. */
+/** S60. What a hub keeps about requests that a device may have sent to several sites. */
 export const requestRecordLimits = {
   /** How long a record stays beyond the lag of the slowest spoke: longer than a stamp for a key is in use. */
   keptMilliseconds: 2 * 24 * 60 * 60 * 1_000,

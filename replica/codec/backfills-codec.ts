@@ -1,4 +1,4 @@
-/** M42. The backfills of a transaction. They are a field of its frame. */
+/** The backfills of a transaction. They are a field of its frame. */
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { Backfill } from '../crdt/backfill.ts';
 import type { DocumentOperations, WireOperation } from '../crdt/delta.ts';

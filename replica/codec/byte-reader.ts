@@ -1,7 +1,7 @@
 /**
  * Reads untrusted bytes: varints, floats, and strings, which are written out or as a place in a table. Any input gives
  * a value or a MalformedBytesError. Time and memory are proportional to the input's length, because a count is refused
- * if the bytes left cannot hold so many items. docs/internals/codec.md.
+ * if the bytes left cannot hold so many items. See docs/internals/formats.md.
  */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 import type { StringPlaces } from './strings.ts';
@@ -172,7 +172,7 @@ export class ByteReader {
     this.#room = memoryBytes;
   }
 
-  /** B1. Call it before you allocate the memory. */
+  /** Counts memory against the decoder's limit (B1). Call it before you allocate the memory. */
   spend(memoryBytes: number): void {
     this.#room -= memoryBytes;
     if (this.#room >= 0) return;

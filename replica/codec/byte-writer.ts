@@ -1,5 +1,6 @@
 /**
- * Writes bytes: varints, floats, and strings, which are written out or as a place in a table. docs/internals/codec.md.
+ * Writes bytes: varints, floats, and strings, which are written out or as a place in a table. See
+ * docs/internals/formats.md.
  */
 import type { StringTable } from './strings.ts';
 import { mostBytes, writeText } from './text.ts';

@@ -1,4 +1,4 @@
-/** The cells of counters as bytes. docs/internals/codec.md, section "Documents". */
+/** The cells of counters as bytes. See docs/internals/formats.md, "Documents". */
 import { aboveFloors, type Cell, compareCells } from '../crdt/counter.ts';
 import type { VoidCount, Voided, VoidReset } from '../crdt/voided.ts';
 import type { ByteReader } from './byte-reader.ts';

@@ -1,4 +1,4 @@
-/** Encodes and decodes many documents: a chunk of a snapshot. docs/internals/codec.md, section "Chunks". */
+/** Encodes and decodes many documents: a chunk of a snapshot. See docs/internals/formats.md, "Chunks". */
 
 import type { DocumentState } from '../crdt/document-node.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';

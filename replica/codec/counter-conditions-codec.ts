@@ -1,4 +1,4 @@
-/** The conditions on counters in a delta, from site format 6 on. docs/internals/codec.md, section "Deltas". */
+/** The conditions on counters in a delta, from site format 6 on. See docs/internals/formats.md, "Deltas". */
 import type { CounterCondition, Decrement, Minimum } from '../crdt/delta.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ByteReader } from './byte-reader.ts';

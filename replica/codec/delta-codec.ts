@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes deltas. A single delta is encoded in full. Deltas that are appended together share a table of
- * strings, and leave out everything that their log entry says. docs/internals/codec.md, section "Deltas".
+ * strings, and leave out everything that their log entry says. See docs/internals/formats.md, "Deltas".
  */
 import type { Delta } from '../crdt/delta.ts';
 import { type Context, type LogId, noOthers, type Origin, type Position, type Time } from '../crdt/version.ts';

@@ -1,4 +1,4 @@
-/** Document states as bytes. docs/internals/codec.md, section "Documents". */
+/** Document states as bytes. See docs/internals/formats.md, "Documents". */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { type Counter, emptyCounter } from '../crdt/counter.ts';
 import type { DocumentNode, DocumentState } from '../crdt/document-node.ts';

@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes the entries of a page of an index. Neighbours mostly begin alike, so each field is written as
- * what it adds to the same field of the entry before. docs/internals/codec.md, section "Indexes".
+ * what it adds to the same field of the entry before. See docs/internals/formats.md, "Indexes".
  */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { codeUnitAt } from '../values/code-units.ts';

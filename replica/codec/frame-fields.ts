@@ -1,4 +1,4 @@
-/** The fields at the end of a delta's frame, from format 4 on. docs/internals/codec.md, section "Deltas". */
+/** The fields at the end of a delta's frame, from format 4 on. See docs/internals/formats.md, "Deltas". */
 import { hasBackfills } from '../crdt/backfill.ts';
 import { isCounterCondition } from '../crdt/counter-conditions.ts';
 import type { Condition, Delta, DocumentOperations } from '../crdt/delta.ts';

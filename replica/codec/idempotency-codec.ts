@@ -1,4 +1,4 @@
-/** Idempotency keys as bytes. docs/internals/codec.md, section "Idempotency keys". */
+/** Idempotency keys as bytes. See docs/internals/formats.md, "Idempotency keys". */
 import type { DocumentName, Idempotency, RecordedResult } from '../crdt/delta.ts';
 import type { Origin, Time } from '../crdt/version.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';

@@ -1,4 +1,4 @@
-/** Encodes and decodes the records of indexes at rest. docs/internals/codec.md, section "Indexes". */
+/** Encodes and decodes the records of indexes at rest. See docs/internals/formats.md, "Indexes". */
 
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
@@ -41,7 +41,7 @@ export interface PagesBelow {
   readonly pages: number[];
   /** The number of entries of each, after the changes that wait for it here and below. */
   readonly counts: number[];
-  /** P94. The changes that each has not got yet, in the order of their entries. */
+  /** For each child, the changes that have not reached it yet, in the order of their entries. */
   readonly buffers: (readonly EntryChange[])[];
 }
 
@@ -52,7 +52,7 @@ export interface EntryChange {
   readonly isAdded: boolean;
 }
 
-/** Q85. A part of a sorted run of changes. Only the process that wrote it reads it. */
+/** A part of a sorted run of changes. Only the process that wrote it reads it. */
 export interface RunBlock {
   readonly block: Uint8Array;
 }

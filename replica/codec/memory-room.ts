@@ -1,5 +1,5 @@
 /**
- * B1. The memory that a decoded document or transaction may take. The least of it suffices for all that this version
+ * The memory that a decoded document or transaction may take (B1). The lower bound suffices for all that this version
  * writes. The first release limited only the text of documents, so what it stored may take whatever the heap has room
  * for. No fixed number would do: it would refuse such documents, or let them end a process with a small heap.
  */

@@ -1,4 +1,4 @@
-/** Encodes and decodes the operations of a transaction on documents. docs/internals/codec.md, section "Operations". */
+/** Encodes and decodes the operations of a transaction on documents. See docs/internals/formats.md, "Operations". */
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { DocumentOperations, DotName, Floor, WireOperation } from '../crdt/delta.ts';
 import { compareDots, naming } from '../crdt/observed.ts';

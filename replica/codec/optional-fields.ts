@@ -1,4 +1,4 @@
-/** Optional fields, which a reader skips unless it knows their tags. docs/internals/codec.md. */
+/** Optional fields, which a reader skips unless it knows their tags. See docs/internals/formats.md. */
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 

@@ -1,7 +1,8 @@
 /**
- * Finds some fields in the bytes of a document, and decodes them on demand. docs/internals/codec.md, "Documents".
- * Q70. A partial document shows the values that the whole one shows in these fields, exists, and is settled. If the
- *      bytes do not say so without the rules of merging, there is none, and the caller decodes the whole.
+ * Finds some fields in the bytes of a document, and decodes them on demand.
+ *
+ * The resulting partial document exists, is settled, and has the same values in these fields as the complete one. If
+ * the bytes do not show that without the merge rules, there is no partial document, and the caller decodes it all.
  */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { MapNode } from '../crdt/map-node.ts';
@@ -132,12 +133,12 @@ function readPlainNode(reader: SkippingReader, depth: number, hasSets: boolean):
 
 function readPlainMap(reader: SkippingReader, has: number, depth: number, hasSets: boolean): Value | undefined {
   const presences = skipStamps(reader, has & parts.presence);
-  // D19. A set without presence has the default's members, even if none of its own keys is a member.
+  // A set without a presence entry also shows the members of its default, even if it stores none.
   if (presences === 0 && hasSets) return undefined;
   const object = emptyObject();
   for (let left = countOf(reader, has & parts.children); left > 0; left--) {
     const key = readKey(reader.fork());
-    // D19. A value cannot say that its set lacks presence, or has that of two writes.
+    // Whether a set shows its default's members depends on its presence entries, which a plain value cannot express.
     if (presences !== 1 && memberOfKey(key) !== undefined) return undefined;
     reader.skipString();
     const value = readPlainNode(reader, depth + 1, hasSets);

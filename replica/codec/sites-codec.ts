@@ -1,4 +1,4 @@
-/** What linked sites add to deltas, as bytes. docs/internals/codec.md, section "Deltas". */
+/** What linked sites add to deltas, as bytes. See docs/internals/formats.md, "Deltas". */
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { Listed, Numbers, Refresh } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';

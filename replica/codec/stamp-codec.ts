@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes stamps. The first time, a stamp is written in full, as a difference from the one before. After
- * that, it is written as a reference: the number of stamps that are new since. docs/internals/codec.md, section
+ * that, it is written as a reference: the number of stamps that are new since. See docs/internals/formats.md,
  * "Documents".
  */
 
@@ -22,7 +22,7 @@ const flags = {
   authorship: 128,
 } as const;
 
-/** M30. The flags of the byte that follows the flags in a stamp of a transaction that was made earlier. */
+/** The flags of the byte `authorship`, which the stamps of a backdated write have (M30). */
 const authorshipFlags = { isEarlier: 1, client: 2 } as const;
 const allAuthorshipFlags = 3;
 const clientDigits = 16;

@@ -1,6 +1,6 @@
 /**
- * Decides how a string is written: in full, or as its place in a table of earlier strings. docs/internals/codec.md,
- * "Notation".
+ * Decides how a string is written: in full, or as its place in a table of earlier strings. See
+ * docs/internals/formats.md, "Notation".
  */
 import { codeUnitAt } from '../values/code-units.ts';
 

@@ -1,4 +1,4 @@
-/** Encodes and decodes values: a tag each, then the content. docs/internals/codec.md, section "Values". */
+/** Encodes and decodes values: a tag each, then the content. See docs/internals/formats.md, "Values". */
 
 import type { Totals } from '../crdt/totals.ts';
 import type { Origin } from '../crdt/version.ts';

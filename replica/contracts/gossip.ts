@@ -1,4 +1,4 @@
-/** The contract suite for adapters of replica/gossip/gossip.ts. Numbers are rules of docs/internals/protocol.md. */
+/** The contract suite for adapters of replica/gossip/gossip.ts. */
 import { describe, expect, it } from 'vitest';
 import type { Gossip } from '../gossip/gossip.ts';
 import type { Log } from '../log/log.ts';

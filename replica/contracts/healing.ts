@@ -1,4 +1,4 @@
-/** The contract suite for healing, the last part of replica/log/snapshots.ts. docs/internals/protocol.md, P46, P47. */
+/** The contract suite for healing, the last part of replica/log/snapshots.ts (P47). */
 import { describe, expect, it } from 'vitest';
 import type { Head } from '../crdt/version.ts';
 import { makeEntry, markAtStart } from '../log/entry.ts';
@@ -126,7 +126,7 @@ export function describeHealing(name: string, open: () => Promise<SnapshotsUnder
       expect(await log.head()).toEqual(head);
     });
 
-    it('P46: does nothing if the entries were not prepared, or have expired', async () => {
+    it('does nothing if the entries were not prepared, or have expired', async () => {
       await using site = await open();
       const { snapshots } = site;
       const head = await siteToHeal(site, 'token');
@@ -142,7 +142,7 @@ export function describeHealing(name: string, open: () => Promise<SnapshotsUnder
       expect(await site.log.head()).toEqual(head);
     });
 
-    it('P46: replaces a prepared entry at its position, and adds more after it', async () => {
+    it('replaces a prepared entry at its position, and adds more after it', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const head = await siteToHeal(site, 'token');

@@ -1,4 +1,4 @@
-/** The contract suite for adapters of replica/log/journal.ts. Numbers are rules of docs/internals/protocol.md. */
+/** The contract suite for adapters of replica/log/journal.ts. */
 import { describe, expect, it } from 'vitest';
 import { markAtStart } from '../log/entry.ts';
 import type { Journal, JournaledTransaction, KnownEntry, KnownHistory } from '../log/journal.ts';
@@ -35,7 +35,7 @@ export const history = (...entries: readonly KnownEntry[]): KnownHistory => ({ b
 
 /** @param open opens an adapter on a new, empty disk */
 export function describeJournal(name: string, open: () => Promise<JournalUnderTest>): void {
-  describe(`P17: ${name}`, () => {
+  describe(`${name}`, () => {
     it('returns the added transactions in order, also after a restart', async () => {
       await using first = await open();
       const added = [
@@ -113,7 +113,7 @@ export function describeJournal(name: string, open: () => Promise<JournalUnderTe
     });
   });
 
-  describe('P18: the clean mark', () => {
+  describe('the clean mark', () => {
     it('is returned once, to the next process', async () => {
       const mark = { origin: 'a.x', number: 12, secret: 'abc' };
       await using first = await open();

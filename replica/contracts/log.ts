@@ -1,4 +1,4 @@
-/** The contract suite for adapters of replica/log/log.ts. Numbers are rules of docs/internals/protocol.md. */
+/** The contract suite for adapters of replica/log/log.ts. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { LogReplacedError } from '../../common/errors.ts';
@@ -65,7 +65,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.create('two')).toEqual(head);
     });
 
-    it('P82: refuses a batch in another format, and says which format it has', async () => {
+    it('refuses a batch in another format, and says which format it has', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       if (site.log.storage === 'EMBEDDED') return;
@@ -88,7 +88,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(appended.map(bodyOf)).toEqual(['shared: delta 1 of a.xdelta 2 of a.x', 'shared: delta 1 of b.x']);
     });
 
-    it('P1: marks an entry by the mark before it, origin and numbers', async () => {
+    it('marks an entry by the mark before it, origin and numbers', async () => {
       await using site = await open();
       const head = await site.log.create('log');
 
@@ -101,7 +101,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.head()).toEqual({ log: 'log', position: 3, mark: secondMark });
     });
 
-    it('P3: skips transactions that it has already, and keeps their positions', async () => {
+    it('skips transactions that it has already, and keeps their positions', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       const before = await append(site.log, head, ...transactions('a.x', 1, 3));
@@ -114,7 +114,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await readAll(site.log, 'log')).toEqual([...before, ...more]);
     });
 
-    it('P4: stops at a transaction whose number before is missing', async () => {
+    it('stops at a transaction whose number before is missing', async () => {
       await using site = await open();
       const head = await site.log.create('log');
 
@@ -130,7 +130,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.origins()).toEqual(new Map([['a.x', 1]]));
     });
 
-    it('P4: takes a number after refused ones, which no number before names', async () => {
+    it('takes a number after refused ones, which no number before names', async () => {
       await using site = await open();
       const head = await site.log.create('log');
 
@@ -145,7 +145,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await readAll(site.log, 'log')).toEqual(appended);
     });
 
-    it('P40: stops at a transaction whose causal context is missing, and continues once the log has it', async () => {
+    it('stops at a transaction whose causal context is missing, and continues once the log has it', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       const waiting = transaction('b.x', 1, { seen: { 'a.x': 2, 'c.x': 1 } });
@@ -156,7 +156,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(spans([...none, ...all])).toEqual(['a.x 1-1', 'a.x 2-2', 'c.x 3-3', 'b.x 4-4']);
     });
 
-    it('P40: takes an overdue transaction, and from then on skips the missing ones that it names', async () => {
+    it('takes an overdue transaction, and from then on skips the missing ones that it names', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       const overdue = transaction('b.x', 3, { seen: { 'a.x': 2, 'c.x': 1 }, isOverdue: true });
@@ -175,7 +175,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       );
     });
 
-    it('P5: makes one entry of consecutive transactions of one origin', async () => {
+    it('makes one entry of consecutive transactions of one origin', async () => {
       await using site = await open();
       const head = await site.log.create('log');
 
@@ -190,7 +190,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(spans(appended)).toEqual(['a.x 1-3', 'b.x 4-5', 'a.x 6-6']);
     });
 
-    it('P5: puts the shared part of a batch into each of its entries, even if only some transactions are new', async () => {
+    it('puts the shared part of a batch into each of its entries, even if only some transactions are new', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       await append(site.log, head, ...transactions('a.x', 1, 2));
@@ -201,7 +201,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect((await site.another.read('log', 2, 10)).map(bodyOf)).toEqual(appended.map(bodyOf));
     });
 
-    it('P5: begins another entry if a transaction does not name the one before it', async () => {
+    it('begins another entry if a transaction does not name the one before it', async () => {
       await using site = await open();
       const head = await site.log.create('log');
 
@@ -302,7 +302,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       );
     });
 
-    it('P8: reads in pages, from any position, and nothing at the end', async () => {
+    it('reads in pages, from any position, and nothing at the end', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       const appended = await append(
@@ -319,7 +319,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.read('log', 5, 2)).toEqual([]);
     });
 
-    it('P8: refuses to read another log, and beyond the end', async () => {
+    it('refuses to read another log, and beyond the end', async () => {
       await using site = await open();
       await expect(site.log.read('log', 0, 10)).rejects.toThrow(LogReplacedError);
       await site.log.create('log');
@@ -328,7 +328,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       await expect(site.log.read('log', 1, 10)).rejects.toThrow(LogReplacedError);
     });
 
-    it('P8: stops a read at its limit of bytes, with one entry at least', async () => {
+    it('stops a read at its limit of bytes, with one entry at least', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       const bytes = Buffer.alloc(5 * 1024 * 1024);
@@ -338,7 +338,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(spans(await site.log.read('log', 2, 10))).toEqual(['a.x 3-3']);
     });
 
-    it('P9: lets an origin be claimed once, with its last number and secret', async () => {
+    it('lets an origin be claimed once, with its last number and secret', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       await append(site.log, head, ...transactions('a.x', 1, 2));
@@ -353,7 +353,7 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.origins()).toEqual(new Map([['a.x', 2]]));
     });
 
-    it('P9: keeps the secret of the last append', async () => {
+    it('keeps the secret of the last append', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       await site.log.append(batch(transaction('a.x', 1)), head, 'old');

@@ -1,4 +1,4 @@
-/** The contract suite for adapters of replica/log/snapshots.ts. Numbers are rules of docs/internals/protocol.md. */
+/** The contract suite for adapters of replica/log/snapshots.ts. */
 import { describe, expect, it } from 'vitest';
 import { LogReplacedError } from '../../common/errors.ts';
 import type { Head } from '../crdt/version.ts';
@@ -64,7 +64,7 @@ async function named(snapshots: Snapshots, which: ListedGeneration, begin: Head,
 /** @param open opens an adapter on a new, empty site */
 export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnderTest>): void {
   describe(name, () => {
-    it('P19: gives a lease to one replica at a time, until it is released or has expired', async () => {
+    it('gives a lease to one replica at a time, until it is released or has expired', async () => {
       await using site = await open();
       const { snapshots, another } = site;
 
@@ -79,7 +79,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await snapshots.takeLease('snapshot', 'three', long)).toBe(true);
     });
 
-    it('P19: renews a lease for its holder only, and creates none by that', async () => {
+    it('renews a lease for its holder only, and creates none by that', async () => {
       await using site = await open();
       const { snapshots, another } = site;
 
@@ -94,7 +94,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await another.takeLease('snapshot', 'two', long)).toBe(true);
     });
 
-    it('P20: returns the newest manifest', async () => {
+    it('returns the newest manifest', async () => {
       await using site = await open();
       const { one, three } = await logOfThree(site);
       expect(await site.snapshots.manifest()).toBeUndefined();
@@ -106,7 +106,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await site.snapshots.manifest()).toEqual(second);
     });
 
-    it('P20: refuses a manifest from a replica without the lease, or from another history', async () => {
+    it('refuses a manifest from a replica without the lease, or from another history', async () => {
       await using site = await open();
       const { snapshots } = site;
       const { one, two } = await logOfThree(site);
@@ -128,7 +128,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await snapshots.name(manifest, two, 'lease')).toBe(true);
     });
 
-    it('P20: reports a manifest that does not decode, and accepts another in its place', async () => {
+    it('reports a manifest that does not decode, and accepts another in its place', async () => {
       await using site = await open();
       const { one } = await logOfThree(site);
       await named(site.snapshots, generation('a'), one);
@@ -142,7 +142,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await site.snapshots.manifest()).toEqual(manifest);
     });
 
-    it('P21: lists a generation for the holder of the lease, and returns the list before', async () => {
+    it('lists a generation for the holder of the lease, and returns the list before', async () => {
       await using site = await open();
       const { snapshots, another } = site;
       const [a, b, c] = [generation('a', 3), generation('b', 1), generation('c', 2)];
@@ -159,7 +159,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await snapshots.list(c, 'lease')).toEqual([b]);
     });
 
-    it('P22: keeps a chunk for the time that its writer sets, and a whole generation once it is permanent', async () => {
+    it('keeps a chunk for the time that its writer sets, and a whole generation once it is permanent', async () => {
       await using site = await open();
       const { snapshots, another } = site;
       const [a, b] = [generation('a'), generation('b')];
@@ -176,7 +176,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await read(another, a, 2)).toBeUndefined();
     });
 
-    it('P22: reports a missing chunk, and creates none by that', async () => {
+    it('reports a missing chunk, and creates none by that', async () => {
       await using site = await open();
       const { snapshots } = site;
       const a = generation('a', 3);
@@ -190,7 +190,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await read(snapshots, a, 1)).toBeUndefined();
     });
 
-    it('P22: lets a chunk expire again after it is written again', async () => {
+    it('lets a chunk expire again after it is written again', async () => {
       await using site = await open();
       const { snapshots } = site;
       const a = generation('a', 1);
@@ -204,7 +204,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await read(snapshots, a, 0)).toBeUndefined();
     });
 
-    it('P23: deletes exactly the chunks of a generation, and may be called again', async () => {
+    it('deletes exactly the chunks of a generation, and may be called again', async () => {
       await using site = await open();
       const { snapshots } = site;
       const [a, b] = [generation('a'), generation('b')];
@@ -219,7 +219,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await read(snapshots, b, 1)).toBe('chunk 1');
     });
 
-    it('P24: trims up to a position, and the log continues', async () => {
+    it('trims up to a position, and the log continues', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const { one, two, three } = await logOfThree(site);
@@ -233,7 +233,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect((await append(log, two, 4, 5)).map(({ first, last }) => [first, last])).toEqual([[4, 5]]);
     });
 
-    it('P24: trims a log to nothing, and it keeps its head', async () => {
+    it('trims a log to nothing, and it keeps its head', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const { two, three } = await logOfThree(site);
@@ -249,7 +249,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect((await append(log, three, 3, 4)).map(({ first, before }) => [first, before])).toEqual([[4, three.mark]]);
     });
 
-    it('P24: keeps an entry that ends after the position', async () => {
+    it('keeps an entry that ends after the position', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const begin = await log.create('log');
@@ -261,7 +261,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await log.read('log', 0, 10)).toEqual([entry]);
     });
 
-    it('P24: trims nothing if the manifest names another generation, or the sender has another history', async () => {
+    it('trims nothing if the manifest names another generation, or the sender has another history', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const { two, three } = await logOfThree(site);
@@ -280,7 +280,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await log.read('log', 0, 10)).toHaveLength(3);
     });
 
-    it('P25: keeps a log that began on an empty site for the time that its creator sets', async () => {
+    it('keeps a log that began on an empty site for the time that its creator sets', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const { three } = await logOfThree(site, 10 * short);
@@ -293,7 +293,7 @@ export function describeSnapshots(name: string, open: () => Promise<SnapshotsUnd
       expect(await log.read('log', 3, 10)).toEqual([]);
     });
 
-    it('P25: does not extend that time for a later request to create the log', async () => {
+    it('does not extend that time for a later request to create the log', async () => {
       await using site = await open();
       const { log, snapshots } = site;
       const { three } = await logOfThree(site);

@@ -1,4 +1,4 @@
-/** What every adapter of the tables promises: replica/table/table.ts, and docs/internals/protocol.md, P33. */
+/** The contract suite for adapters of replica/table/table.ts (P33). */
 import { describe, expect, it } from 'vitest';
 import { decodeDocument, encodeDocument } from '../codec/document-codec.ts';
 import { applyOperations, documentValue } from '../crdt/document.ts';
@@ -87,7 +87,7 @@ export function describeTable(name: string, open: () => Promise<{ readonly table
       expect([table.get('cars', 'bmw'), table.get('car', 'svw')]).toEqual([undefined, undefined]);
     });
 
-    it('P28: has exactly the removals that were written, by id', async () => {
+    it('has exactly the removals that were written, by id', async () => {
       const { tables } = await open();
       const table = tables.begin();
       expect(removalsIn(table)).toEqual([]);

@@ -1,7 +1,4 @@
-/**
- * Applies wire operations to a document's tree, one function per kind. docs/internals/data-model.md, section "Wire
- * operations".
- */
+/** Applies wire operations to a document's tree, one function per kind. */
 
 import type { Path } from '../values/keypath.ts';
 import { isFill } from './backfill.ts';
@@ -19,7 +16,7 @@ import { hasReached } from './voided.ts';
 type Change = (node: DocumentNode) => DocumentNode | undefined;
 
 /**
- * Returns undefined if nothing at all is left (M16). Costs the length of the path plus the size of the subtree at its
+ * Returns undefined if nothing at all is left. Costs the length of the path plus the size of the subtree at its
  * end.
  */
 export function applyOperation(
@@ -65,26 +62,32 @@ function changedBy(operation: WireOperation, node: DocumentNode, edit: Edit): Do
       return makeCounter(node, operation, edit);
     case 'increment':
       return increment(node, operation, edit);
-    case 'remove': // M7
+    case 'remove':
       return withoutFills(edit.dropNode(node), edit);
   }
 }
 
 type Of<Kind extends WireOperation['kind']> = Extract<WireOperation, { kind: Kind }>;
 
-/** M3. Writes a register, and drops what the writer had seen at the node and below. */
+/** Writes a register, and drops what the writer had seen at the node and below. */
 function assign(node: DocumentNode, { value, isDefault }: Of<'assign'>, edit: Edit): DocumentNode | undefined {
   const own = new RegisterNode(edit.stamp(isDefault), value);
   if (node === emptyNode || (node instanceof RegisterNode && edit.writer.covers(node.stamp))) return own;
   return nodeOf(replaceEntries(node.registers, edit.writer, own), edit.dropMap(node.map), hideCounter(node, edit));
 }
 
-/** M41. Nearly every write leaves nothing but its own register. */
+/**
+ * Drops the fills, a migration's values without a source, that an assignment or removal has left. They never survive a
+ * concurrent write. Nearly every write leaves only its own register, which needs no search.
+ */
 function withoutFills(left: DocumentNode | undefined, edit: Edit): DocumentNode | undefined {
   return left === undefined || (left instanceof RegisterNode && !left.isDefault) ? left : edit.dropFills(left);
 }
 
-/** M41. A writer who saw no map sends no removal before its own map. */
+/**
+ * Drops a map that a migration has filled in, if the writer had not seen it. Such a writer sends no removal before its
+ * own map.
+ */
 function withoutUnseenMap(node: DocumentNode, edit: Edit): DocumentNode {
   const isUnseen = node.map?.presence.some((stamp) => isFill(stamp) && !edit.writer.covers(stamp));
   return isUnseen ? (edit.dropFills(node) ?? emptyNode) : node;
@@ -96,7 +99,7 @@ function assignField(root: MapNode, { path, value, floors, isDefault }: Of<'assi
   return key === undefined || isDefault || floors.length > 0 ? undefined : edit.withRegister(root, key, value);
 }
 
-/** M4. Gives the node a map. */
+/** Gives the node a map. */
 function makeMap(node: DocumentNode, { isDefault }: Of<'makeMap'>, edit: Edit): DocumentNode | undefined {
   if (node === emptyNode) return edit.newMap(edit.stamp(isDefault));
   const presence = replaceStamps(node.map?.presence ?? [], edit.writer, edit.stamp(isDefault));
@@ -104,7 +107,7 @@ function makeMap(node: DocumentNode, { isDefault }: Of<'makeMap'>, edit: Edit): 
   return nodeOf(registers, edit.withPresence(node.map, presence), hideCounter(node, edit));
 }
 
-/** M5. Gives the node a counter. */
+/** Gives the node a counter. */
 function makeCounter(node: DocumentNode, { base, isDefault }: Of<'makeCounter'>, edit: Edit): DocumentNode | undefined {
   const { presence, bases, cells } = node.counter ?? emptyCounter;
   const stamp = edit.stamp(isDefault);
@@ -115,7 +118,7 @@ function makeCounter(node: DocumentNode, { base, isDefault }: Of<'makeCounter'>,
   });
 }
 
-/** M6. Counts into a cell of the writer's origin. */
+/** Raises the totals of a cell of the writer's origin. */
 function increment(node: DocumentNode, operation: Of<'increment'>, edit: Edit): DocumentNode | undefined {
   const { birth, before, after, isDefault } = operation;
   const isOwn = node instanceof CounterNode && node.isOf(edit.writer.origin, birth);
@@ -130,7 +133,10 @@ function increment(node: DocumentNode, operation: Of<'increment'>, edit: Edit): 
   });
 }
 
-/** M27. A writer who saw this increment as void may have had no cell of it, so its reset names no floor. */
+/**
+ * Notes an increment that may have been void in a lost log. A writer who saw it as void may have had no cell for it, so
+ * that writer's reset lists no floor.
+ */
 function noteIncrement(
   root: DocumentNode | undefined,
   { path, birth, after }: Of<'increment'>,

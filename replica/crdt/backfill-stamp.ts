@@ -1,6 +1,10 @@
 /**
- * M40. Decides whether a backfill counts, and with which stamp. Like a condition, it is judged at its place in the log,
- * where concurrent writes may have changed its source or its node.
+ * Decides whether a backfill takes effect, and with which stamp (M39). Like a condition, it is judged at its position
+ * in the log, where concurrent writes may have changed its source or its node.
+ * - A `rewrite` converts a value in place, and needs the source to have the same value still.
+ * - A `move` or an `add` needs the source to exist. An `add` keeps the node's values beside its own.
+ * - A `copy` also needs the node to have no copy yet, and no unseen write that may have replaced one.
+ * - A `fill` has no source. It needs a whole document, and a node without unseen entries.
  */
 import { equalValues } from '../values/value.ts';
 import { type Backfill, derivedFrom, isEdit } from './backfill.ts';
@@ -30,7 +34,8 @@ export function backfillStamp(root: DocumentNode | undefined, backfill: Backfill
     return stamp ?? (counterIsLive(node?.counter) ? fillStamp(root, writer) : undefined);
   }
   if (source.path[0] === path[0]) return stamp && derivedFrom(stamp);
-  // The rest of the transaction may build on the outdated value. D36 computes it again.
+  // The source is gone, but the rest of the transaction may build on the value, so it is written as a fill. `tideline
+  // migrate` computes it again.
   if (stamp === undefined) return present.length === 0 ? fillStamp(root, writer) : undefined;
   if (kind === 'copy') {
     const isCopied = present.some((other) => !other.isDefault && isSameDot(other, source));

@@ -1,6 +1,6 @@
 /**
  * M39. A backfill writes what a migration has computed. It is nobody's edit: its entries get the stamp of their source,
- * so each write covers them exactly if it had seen that source. docs/internals/migrations.md
+ * so each write covers them exactly if it had seen that source.
  */
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
@@ -49,7 +49,10 @@ export const isMoved = (stamp: Stamp): boolean => !stamp.isDefault && isDerived(
 /** Whether somebody wrote an entry into its field, in whatever spelling. */
 export const isEdit = (stamp: Stamp): boolean => !stamp.isDefault && !isDerived(stamp);
 
-/** M41. A fill is default data without a source. */
+/**
+ * Whether an entry is a fill: a migration's result that has no source. It is default data, with the mark of a derived
+ * entry.
+ */
 export const isFill = (dot: Pick<Dot, 'origin'>): boolean => dot instanceof Stamp && dot.isDefault && isDerived(dot);
 
 /** The mark of a restored entry has no room for the sign. */

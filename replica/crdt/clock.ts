@@ -1,7 +1,6 @@
 /**
- * Hybrid logical clock in one safe integer: milliseconds * 1024 + counter (good until the year 2248).
- * docs/internals/data-model.md, M24.
- * Source: Kulkarni et al., Logical Physical Clocks and Consistent Snapshots (2014).
+ * Hybrid logical clock in one safe integer: milliseconds * 1024 + counter (good until the year 2248). Source: Kulkarni
+ * et al., Logical Physical Clocks and Consistent Snapshots (2014).
  */
 import type { Time } from './version.ts';
 
@@ -29,7 +28,7 @@ export class HybridClock {
     return this.isWrong(millisecondsOf(this.#last)) ? 0 : this.#last;
   }
 
-  /** S52. Whether only a clock that was ahead can have given these milliseconds. */
+  /** Whether this time is so far in the future that only a wrong clock can have given it. */
   isWrong(milliseconds: number): boolean {
     return milliseconds > this.#now() + this.#maximumDriftMilliseconds + overflowMilliseconds;
   }

@@ -1,6 +1,5 @@
 /**
- * Conditions: a transaction counts only if certain documents are as its writer read them.
- * docs/internals/data-model.md, C1.
+ * Conditions: a transaction counts only if certain documents are as its writer read them (C1).
  *
  * Why the last writer is not enough: it may be the writer's own earlier transaction, and a peer's may have entered the
  * log just before that one. Then the document has an entry that the writer did not see, or lacks one that it saw.
@@ -17,7 +16,10 @@ export function seenState(state: DocumentState | undefined): SeenState | undefin
   return { origin, number, entries: stampsInNode(state.root).length };
 }
 
-/** C1. @param state the document just before the transaction */
+/**
+ * Whether a document is still as the writer read it (C1).
+ * @param state the document just before the transaction
+ */
 export function holds({ seen }: UnchangedCondition, state: DocumentState | undefined, writer: Writer): boolean {
   if (!documentExists(state)) return seen === undefined;
   if (seen?.number !== state.lastWriter.number || seen.origin !== state.lastWriter.origin) return false;

@@ -58,7 +58,10 @@ export function isTooCoarseForLog(state: DocumentState | undefined, path: Path):
   return counter !== undefined && floatError(counter) > counterLimits.minimumError;
 }
 
-/** C51. A void decrement raises the totals of its cell too, but leaves a note of that, or raises the cell's floor. */
+/**
+ * Whether a decrement took effect. A void one raises the totals of its cell too, but leaves a note of that, or raises
+ * the cell's floor.
+ */
 function hasCounted({ path, birth, down }: Decrement, state: DocumentState | undefined, origin: Origin): boolean {
   const cells = nodeAt(state?.root, path)?.counter?.cells ?? [];
   const cell = cells.find((one) => one.origin === origin && one.birth === birth);

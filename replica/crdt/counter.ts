@@ -1,8 +1,11 @@
 /**
- * Counter: a number to which concurrent increments add up. docs/internals/data-model.md, M6, M8 and M12. Why totals,
- * not steps: a cell's totals only grow, so applying an increment is a maximum. A remove raises the floors to the totals
- * that it had seen, so an increment that it had not seen survives. Such an increment may bring back a cell that the
- * remove dropped; the cell then starts at the increment's own `before`, or the removed amount would be counted again.
+ * Counter: a number to which concurrent increments add up.
+ *
+ * Why totals, not steps: a cell's totals only grow, so applying an increment is a maximum. A remove raises the floors
+ * to the totals that it had seen, so an increment that it had not seen survives (M8). Such an increment may bring back
+ * a cell that the remove dropped; the cell then starts at the increment's own `before`, or the removed amount would be
+ * counted again.
+ *
  * Source: PN-counter, Shapiro et al., A comprehensive study of Convergent and Commutative Replicated Data Types (INRIA
  * RR-7506, 2011). Births and floors are ours.
  */
@@ -31,7 +34,7 @@ export interface Counter {
 
 export const emptyCounter: Counter = { presence: [], bases: [], cells: [] };
 
-/** M12. The latest base plus the decimal sum of the cells. The value saturates at the largest finite number. */
+/** The latest base plus the decimal sum of the cells. The value saturates at the largest finite number. */
 export function counterValue({ bases, cells }: Counter): number {
   const base = bases[0]?.value ?? 0;
   return cells.length === 0 ? base : saturated(sumOfAmounts(termsOf(base, cells)));
@@ -81,7 +84,7 @@ const isSpent = ({ up, down, upFloor, downFloor }: CellTotals): boolean => up ==
 /** Whether a write that resets the counter must name this cell's floors. */
 export const aboveFloors = (cell: CellTotals): boolean => !isSpent(cell);
 
-/** M6. Applies an increment to the cells. M28: if its cell is below `before`, the log lacks the increments between. */
+/** Applies an increment to the cells. M28: if its cell is below `before`, the log lacks the increments between. */
 export function countInto(
   cells: readonly Cell[],
   origin: Origin,
@@ -120,7 +123,7 @@ export function countNothing(cells: readonly Cell[], origin: Origin, birth: numb
   return here === undefined ? cells : replaceCell(cells, voidUpTo(here, after));
 }
 
-/** M26, M27. Notes that writers who had seen a transaction had seen these totals, even if they had no such cell. */
+/** M26. Notes that writers who had seen a transaction had seen these totals, even if they had no such cell. */
 export function noteSeen(
   cells: readonly Cell[],
   origin: Origin,
@@ -133,7 +136,7 @@ export function noteSeen(
 }
 
 /**
- * M26, M27. Applies a reset by a writer who had seen noted transactions. For that writer the cells did not exist, so
+ * M26. Applies a reset by a writer who had seen noted transactions. For that writer the cells did not exist, so
  * the reset has no floors for them.
  */
 export function resetSeen(cells: readonly Cell[], writer: Writer): readonly Cell[] {

@@ -1,7 +1,4 @@
-/**
- * A transaction as it travels (a delta), and its wire operations. docs/internals/data-model.md, section "Wire
- * operations".
- */
+/** A transaction as it travels (a delta), and its wire operations. */
 
 import type { Path } from '../values/keypath.ts';
 import type { Value, ValueObject } from '../values/value.ts';
@@ -31,9 +28,9 @@ export type WireOperation = Effect & {
    * Undefined for an ordinary operation.
    */
   readonly observed?: readonly DotName[] | undefined;
-  /** H24. What the entry of an undo stands for. */
+  /** Set if an undo restores this entry: the write that first made it (H24). */
   readonly original?: Original | undefined;
-  /** M39. Whose stamp the entry of a migration gets. */
+  /** Set if a migration writes this entry: the source whose stamp it gets (M39). */
   readonly backfill?: Backfill | undefined;
 };
 
@@ -63,7 +60,7 @@ type Effect =
     }
   | { readonly kind: 'remove'; readonly path: Path; readonly floors: readonly Floor[] };
 
-/** S50. What an operation does, without what its writer had seen: any origin can make it anew. */
+/** What an operation does, without what its writer had seen: any origin can make it anew. */
 export type Intent =
   // H24. An undo names the dots that it drops.
   | (Exclude<Effect, { kind: 'increment' }> & {
@@ -94,7 +91,7 @@ export interface DocumentName {
 
 export const keyOf = ({ collection, id }: DocumentName): string => `${collection}\0${id}`;
 
-/** M26. Of all transactions with one key, the first in the log counts. */
+/** Of all transactions with one idempotency key, the first in the log takes effect (M26). */
 export interface Idempotency {
   /** 32 hex digits: a hash of the client's key and of the principal that it belongs to. */
   readonly key: string;
@@ -133,7 +130,7 @@ export interface Decrement {
 /** C50. The transaction is void if it leaves the document with a counter below its minimum. */
 export interface CounterCondition extends DocumentName {
   readonly minimums: readonly Minimum[];
-  /** C51. The transaction has seen this decrement while it was undecided, and is void if that one is. */
+  /** The transaction has seen this decrement while it was undecided, and is void if that one is. */
   readonly follows: Decrement | undefined;
 }
 
@@ -141,10 +138,13 @@ export type Condition = UnchangedCondition | CounterCondition;
 
 export type Numbers = ReadonlyMap<Origin, number>;
 
-/** S9. A document as the hub has it, or why it is not in the spoke's scope. */
+/** A document as the hub has it, or why it is not in the spoke's scope. */
 export type Listed = DocumentState | 'REMOVED' | 'LEFT';
 
-/** S12. Replaces the documents that its delta names, and changes what a spoke keeps about its link. */
+/**
+ * Replaces the documents that its delta names by the hub's states, and changes what the spoke stores about its link
+ * (S12).
+ */
 export interface Refresh {
   /** It is void unless the last refresh that counted had this revision. */
   readonly after: string;
@@ -152,7 +152,7 @@ export interface Refresh {
   readonly settings: ValueObject;
   /** The hub's last numbers of the spoke's origins, as far as they change. */
   readonly confirmed: Numbers;
-  /** S11. The last numbers of these origins in the backlog, when the bridge looked for their documents. */
+  /** The last numbers of these origins that the backlog had when the spoke collected the documents of their writes. */
   readonly checked: Numbers;
   /** S15. The greatest numbers among the dots received, as far as they change. */
   readonly seen: Numbers;
@@ -169,7 +169,7 @@ export interface Delta {
   readonly idempotency?: Idempotency | undefined;
   /** 16 hex digits: a hash of the principal who wrote. Undefined if nobody was signed in. */
   readonly author?: string | undefined;
-  /** O2. The subject of that principal, in a site that has sinks. */
+  /** The subject of that principal, in a site that has sinks. */
   readonly subject?: string | undefined;
   /** Undefined for an ordinary transaction. */
   readonly conditions?: readonly Condition[] | undefined;

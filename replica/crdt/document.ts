@@ -1,7 +1,8 @@
 /**
- * A document: a tree of nodes by keypath, each with registers, a map and a counter. docs/internals/data-model.md. The
- * state is an immutable value: applying operations returns a new state that shares the unchanged parts.
- * M23. Replicas that have applied the same transactions, in any causal order, show the same document.
+ * A document: a tree of nodes by keypath, each with registers, a map and a counter. The state is an immutable value:
+ * applying operations returns a new state that shares the unchanged parts.
+ *
+ * Replicas that have applied the same transactions, in any causal order, show the same document (M23).
  */
 
 import { invariant } from '../../common/invariant.ts';
@@ -115,7 +116,7 @@ export function memberAt(whole: Value | undefined, path: Path, from: number): Va
   return value;
 }
 
-/** M10. The fields that have other live values besides the shown one. */
+/** The fields that have other live values besides the shown one. */
 export function conflictsOf(state: DocumentState): readonly FieldConflict[] {
   const conflicts: FieldConflict[] = [];
   const path: string[] = [];
@@ -169,7 +170,7 @@ function variantOf(type: FieldType, value: Value, stamps: Iterable<Stamp>): Fiel
   return { type, value, origin: newest.origin, time: newest.time };
 }
 
-/** M14. The greatest time of a live entry; 0 if all is default data. */
+/** The greatest time of a live entry; 0 if all is default data. */
 export function updatedAt(state: DocumentState): Time {
   let greatest = 0;
   for (const { time } of stampsInNode(state.root)) if (time > greatest) greatest = time;

@@ -1,6 +1,7 @@
 /**
- * D19. Writes to the members of a set that builds on its default. They give the set no presence, and copy no member: a
- * copy would bring back what somebody discards concurrently. docs/internals/defaults.md
+ * Writes to the members of a set that builds on its default: a set that nobody has assigned as a whole, and that shows
+ * the default's members beside its own. These writes give the set no presence entry, and store no member of the
+ * default, which would bring back what somebody discards concurrently.
  */
 import type { Path } from '../values/keypath.ts';
 import { isValueObject } from '../values/value.ts';
@@ -31,13 +32,13 @@ export function updateOverImplied(
       for (const map of missing ?? []) draft.redo({ kind: 'makeMap', path: map, isDefault: false });
       run = { set, isOnDefault: missing !== undefined };
     }
-    // H37. An undo must find that the write replaced the implied members, though it drops no entry.
+    // An undo must find that the write replaced the implied members, though it drops no entry.
     if (draft.keepsHistory && replacesImplied(draft, fields, operation))
       draft.update({ kind: 'remove', path }, isCounter);
     draft.backfill = 'backfill' in operation ? operation.backfill : undefined;
     try {
       if (run?.isOnDefault && (isAddition || isOfDefault(run.set, path))) {
-        // D20. A discard is default data, so that a concurrent addition wins.
+        // A discard is default data, so that a concurrent addition wins.
         draft.redo({ kind: 'assign', path, value: isAddition, floors: [], isDefault: !isAddition });
       } else draft.update(operation, isCounter);
     } finally {
@@ -95,7 +96,7 @@ function fieldsAlong(fields: readonly ImpliedField[], path: Path, depth: number)
 }
 
 /**
- * The implied maps around a set, which a write must make (M17). Undefined if the set does not build on its default.
+ * The implied maps around a set, which a write must make. Undefined if the set does not build on its default.
  * @param fields lead from the root to the set
  */
 function missingMaps(root: MapNode | undefined, fields: readonly ImpliedField[]): readonly Path[] | undefined {

@@ -1,4 +1,4 @@
-/** D17. The writes that make a document store the implied values that it reads. docs/internals/defaults.md */
+/** The writes that make a document store the implied values that it reads. */
 
 import type { Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
@@ -12,7 +12,7 @@ import { hasSiblings } from './unsettled.ts';
 import type { UpdateOperation } from './writes.ts';
 
 export interface Storing {
-  /** D19. The sets that need presence before the operations. */
+  /** The sets that need presence before the operations. */
   readonly sets: Path[];
   readonly operations: UpdateOperation[];
   /** Where a write would drop the other values of a conflict. */

@@ -1,6 +1,6 @@
 /**
  * D14. Implied values: what readers see in the fields for which a document stores nothing, or null. They are laid over
- * a state as default data, and are never merged, encoded or sent to a replica. docs/internals/defaults.md
+ * a state as default data, and are never merged, encoded or sent to a replica.
  */
 
 import { memoized } from '../../common/memoized.ts';
@@ -36,7 +36,7 @@ interface LinkedState extends DocumentState {
   [shownKey]?: LinkedState;
 }
 
-/** The same state if it lacks nothing. D15. A remnant gets no values: it would pass for a whole document. */
+/** The same state if it lacks nothing. A remnant gets no values: it would pass for a whole document. */
 export function stateWithImplied(state: DocumentState, fields: readonly ImpliedField[]): DocumentState {
   const { map } = state.root;
   if (fields.length === 0 || !map?.hasPresence) return state;
@@ -59,7 +59,10 @@ export function cachedWithImplied(state: LinkedState, fields: readonly ImpliedFi
   return shown;
 }
 
-/** Q70. For a partial document that was just decoded. Nobody shares its root, so most values go into it in place. */
+/**
+ * Adds the implied values to a partial document that was just decoded. Nobody shares its root, so most go into it in
+ * place.
+ */
 export function partWithImplied(root: MapNode, fields: readonly ImpliedField[]): DocumentState {
   for (const { key, aliases, value } of fields)
     if (value !== undefined && aliases.length === 0 && root.slot(key) === undefined) root.setRegister(key, root, value);
@@ -109,7 +112,7 @@ function nodeWithImplied(node: DocumentNode | undefined, field: ImpliedField): D
   return nodeOf(entries, shownMap, counter);
 }
 
-/** D19. A set without presence has the default's members too. A member that is stored as `false` was discarded. */
+/** A set without presence has the default's members too. A member that is stored as `false` was discarded. */
 function setWithImplied(set: MapNode, field: ImpliedField): MapNode {
   const implied = impliedNode(field).map ?? [];
   const discarded = [...(set.hasPresence ? implied : set)].map(([key]) => key).filter((key) => isDiscard(set.get(key)));

@@ -1,7 +1,7 @@
 /**
- * Compares a document with its value in a history that the site has lost.
- * V52. A difference is a lost edit unless the site's value was written after the loss: that write would have replaced
- *      the edit anyway. A removed field leaves no stamp, so its absence always counts.
+ * Compares a document with its value from before a restore. A difference is a lost edit unless the site's value was
+ * written after the restore: that write would have replaced the edit anyway. A removed field leaves no timestamp, so
+ * its absence always counts as a loss.
  */
 
 import { invariant } from '../../common/invariant.ts';

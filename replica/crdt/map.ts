@@ -61,7 +61,7 @@ export class Edit {
     return this.#defaultStamp;
   }
 
-  /** H24. Applies an operation whose entry stands for an original. */
+  /** Applies an operation of an undo, whose entry gets the time and mark of its original (H24). */
   restoring<Result>(original: Original, apply: () => Result): Result {
     this.#original = original;
     const result = apply();
@@ -69,7 +69,10 @@ export class Edit {
     return result;
   }
 
-  /** M39, M40. Applies an operation of a backfill, if that counts. @returns the new root */
+  /**
+   * Applies an operation of a backfill, unless concurrent writes have overtaken it (M39).
+   * @returns the new root
+   */
   backfilling(
     root: DocumentNode | undefined,
     backfill: Backfill,
@@ -82,13 +85,13 @@ export class Edit {
     if (stamp === undefined) return root;
     const keepsSiblings = backfill.kind === 'rewrite' || backfill.kind === 'add';
     this.#inherited = stamp;
-    // S3. The transaction is asked first, so that a spoke notes the dot for a hub that skips backfills.
+    // `covers` is called first, so that a spoke records the dot in `observed` for a hub that skips backfills (S3).
     const applied = this.narrowed((dot) => (transaction.covers(dot) && !keepsSiblings) || isSameDot(dot, stamp), apply);
     this.#inherited = undefined;
     return applied;
   }
 
-  /** M41. Drops the fills at the node and below it, whether the writer had seen them or not. */
+  /** Drops the fills at the node and below it, whether the writer had seen them or not. */
   dropFills(node: DocumentNode): DocumentNode | undefined {
     if (this.#inherited) return node;
     const { writer } = this;
@@ -98,7 +101,10 @@ export class Edit {
     return kept;
   }
 
-  /** M29, M30. Applies an operation that covers only some dots and its own. Its entries get the earlier time. */
+  /**
+   * Applies an operation that covers only the listed dots and its own (M29). Its entries get the backdated time and the
+   * client (M30).
+   */
   narrowed<Result>(covers: Writer['covers'], apply: () => Result): Result {
     const transaction = this.#transaction;
     const { origin, number } = transaction;
@@ -108,7 +114,8 @@ export class Edit {
     );
     const result = apply();
     this.writer = transaction;
-    // The last touch has the transaction's own time: P28 takes the newest time in the log from it.
+    // The record of the document's last write keeps the transaction's own time, from which replicas learn the newest
+    // time in the log.
     this.#entry = undefined;
     return result;
   }
@@ -146,7 +153,8 @@ export class Edit {
   }
 
   /**
-   * M3, by the fast path. Undefined: the key holds something the writer has not seen, or that needs the general path.
+   * The fast path of an assignment. Undefined if the key holds something that the writer has not seen, or that needs
+   * the general path.
    */
   withRegister(map: MapNode, key: string, value: Value): MapNode | undefined {
     const place = map.placeFor(key, this.writer);

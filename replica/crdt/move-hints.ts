@@ -1,6 +1,8 @@
 /**
- * D43. An earlier write names only the entries that it drops. A hint also names those that its client had seen at a
- * keypath before `migrate` moved them. docs/internals/migrations.md
+ * A backdated write lists only the entries that it drops, so the log would show nothing for a keypath whose value
+ * `migrate` has moved away. A hint is an operation that lists the moved entries whose sources the client had seen, so
+ * that a replica with the function can complete the removal (D43). It is marked by a further dot with the sequence
+ * number 0.
  */
 import { migrationLimits } from '../../common/limits/migrations.ts';
 import { isBlank } from '../values/blank.ts';
@@ -23,7 +25,7 @@ const hintNumber = 0;
 export const isHint = ({ observed }: WireOperation): boolean =>
   observed?.some(({ number }) => number === hintNumber) ?? false;
 
-/** D50. Such a hint only says that the state of its client is unknown. */
+/** Whether a hint lists no entry, and so says only that the state of its client is unknown. */
 export const isEmptyHint = (operation: WireOperation): boolean => operation.observed?.length === 1 && isHint(operation);
 
 export function hintOfArrival(arrival: Arrival): WireOperation {
@@ -36,7 +38,10 @@ export const mayBeSet = (map: MapNode): boolean => [...map].every(([, member]) =
 const stampsIn = (root: DocumentNode | undefined, path: Path): readonly Stamp[] =>
   liveEntries(root, path).map(({ stamp }) => stamp);
 
-/** D33. A value that has moved at its arrival has left a null with its dot in the old field. */
+/**
+ * The stamps of the nulls at a keypath. A value that was moved within its own write has left a null with its dot in the
+ * old field.
+ */
 export function nullStampsOf(root: DocumentNode | undefined, path: Path): readonly Stamp[] {
   const registers = nodeAt(root, path.slice(0, 1))?.registers ?? [];
   return registers.filter(({ value }) => value === null).map(({ stamp }) => stamp);
@@ -70,7 +75,7 @@ export class MoveHints {
     return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
   }
 
-  /** D50. The hints for the members of a cleared map that is still there. These come before the clearing. */
+  /** The hints for the members of a cleared map that is still there. These come before the clearing. */
   ofMembers(root: DocumentNode | undefined, path: Path): readonly WireOperation[] {
     if (!nodeAt(root, path)?.map || !this.#mayHaveMoved(root, path)) return [];
     return [...this.#ofSeenMembers(root, path), ...this.#ofArrivedMembers(root, path)];
@@ -93,7 +98,7 @@ export class MoveHints {
     });
   }
 
-  /** D49. The assignment itself then replaces the value of its hint. */
+  /** The hints that come before an assignment, which then replaces their values. */
   ofAssignment(root: DocumentNode | undefined, path: Path, value: Value): readonly WireOperation[] {
     const hint = value ? this.#ofReplacement(root, path, value) : this.ofClearing(root, path, false);
     const members = this.ofMembers(root, path);
@@ -101,7 +106,7 @@ export class MoveHints {
   }
 
   #ofReplacement(root: DocumentNode | undefined, path: Path, value: Value): WireOperation | undefined {
-    // D44. Past this limit, a note names only its document.
+    // Past this limit, the note of a late removal names only its document, so further hints would be useless.
     if (this.#sight.isWhole || this.#assignments > migrationLimits.migrateTrials) return undefined;
     const vacancy = this.#sight.vacancyOf?.(path[0] ?? '');
     const mayReplace = vacancy === 'yes' || (vacancy === 'unknown' && this.#moved.length > 0);
@@ -126,7 +131,7 @@ export class MoveHints {
     const hasMoved = this.#moved.length > 0;
     if (!nodeAt(root, path)) return hasMoved || vacancy !== 'no';
     if (vacancy === 'no' || (vacancy === 'unknown' && !hasMoved)) return false;
-    // D33. The function clears what the transaction itself has written.
+    // If the transaction has written the value itself, this clearing comes from `migrate`, and not from a user.
     return !stampsIn(root, path).some((stamp) => isSameDot(stamp, this.#transaction));
   }
 
@@ -144,7 +149,7 @@ export class MoveHints {
     const isReceived = (stamp: Stamp) => sight.has(stamp) && !sight.isUnconfirmed?.(stamp);
     if (seenRoot === undefined) {
       if (!present.some(isReceived)) return this.#moved;
-      // D50. The map may have had further members.
+      // The map may have had further members.
       return nodeAt(root, path)?.map && this.#moved.length > 0 ? [] : undefined;
     }
     const seenNode = nodeAt(seenRoot, path);
@@ -153,13 +158,16 @@ export class MoveHints {
     const gone = stampsIn(seenRoot, path).filter((stamp) => sight.has(stamp) && !isAmong(presentDots, stamp));
     if (present.length === 0) return [...gone, ...this.#moved];
     if (gone.length === 0) return undefined;
-    // D46. The client may have seen new parts beside the moved value.
+    // The client may have seen new parts beside the moved value.
     this.#movedBefore ??= distinctDots(stampsIn(seenRoot, []).filter(isMoved));
     const movedBefore = this.#movedBefore;
     return [...gone, ...this.#moved.filter((dot) => !isAmong(movedBefore, dot) && !isAmong(presentDots, dot))];
   }
 
-  /** D33. The client's unconfirmed entries, if a value of the client may have left the field at its arrival. */
+  /**
+   * The client's unconfirmed entries, if `migrate` may have moved a value of that client within the write that brought
+   * it.
+   */
   #arrived(root: DocumentNode | undefined, path: Path): readonly DotName[] {
     return nullStampsOf(root, path).some((stamp) => this.#isUnconfirmed(stamp)) ? this.#unconfirmedIn(root) : [];
   }

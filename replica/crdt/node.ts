@@ -1,7 +1,7 @@
 /**
- * A node of a document's tree: three parts, each empty or not, of which one is shown. docs/internals/data-model.md, M9
- * and M15. Which part is shown never depends on time, so a peer's next write cannot flip it.
- * Invariant: a tree contains no empty part and no empty node.
+ * A node of a document's tree: a register, a map and a counter, each of which may be empty. One of them is shown. Which
+ * one never depends on time, so a peer's next write cannot flip it. Invariant: a tree contains no empty part and no
+ * empty node.
  */
 
 import type { Path } from '../values/keypath.ts';
@@ -82,9 +82,7 @@ export function livenessOf(node: DocumentNode | undefined): Liveness {
 /** Whether the node, or one below it, has a live entry. */
 export const isLive = (node: DocumentNode | undefined): boolean => livenessOf(node) > 0;
 
-/**
- * M9, M15. Map before counter before register. A part that is all default data is shown only if the others are, too.
- */
+/** M15. Map before counter before register. A part that is all default data is shown only if the others are, too. */
 export function shownType(node: DocumentNode): FieldType | undefined {
   if (node instanceof RegisterNode) return 'REGISTER';
   if (node instanceof MapNode) return mapIsLive(node) ? 'MAP' : undefined;

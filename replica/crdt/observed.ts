@@ -1,5 +1,8 @@
 /**
- * M29. Operations that name the dots which they drop. docs/internals/data-model.md, "Writes that were made earlier".
+ * The operations of a backdated write list the dots that they drop (M29).
+ *
+ * Known limit: they can list only entries that the replica has. If a transaction that had removed a value turns out to
+ * be void, the value comes back, although the backdated write had seen it. No data is lost.
  */
 import { partitionPoint } from '../values/binary-search.ts';
 import type { DotName, WireOperation } from './delta.ts';

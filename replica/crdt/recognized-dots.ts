@@ -1,4 +1,4 @@
-/** W96. Finds the writes to a document whose values a device showed, by the digests of those values. */
+/** Finds the writes to a document whose values a device showed, by the digests of those values. */
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import { digestsOf, objectDigestOf, type ReplacedValue } from '../values/value-digests.ts';

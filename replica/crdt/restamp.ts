@@ -1,4 +1,7 @@
-/** S12. Moves the dots of a document to other places in a log. Nothing else about them changes. */
+/**
+ * Gives the dots of a document other positions in a log, as a spoke must for the states of its hub (S12). Nothing else
+ * about them changes.
+ */
 import type { Cell } from './counter.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { MapNode } from './map-node.ts';

@@ -1,5 +1,5 @@
 /**
- * H2. A reverse delta is the part of a document that some writes replace. With the document after these writes, it
+ * A reverse delta is the part of a document that some writes replace. With the document after these writes, it
  * gives the document before them. It has the form of a document, so the codec of documents stores it.
  */
 import type { DocumentNode, DocumentState } from './document-node.ts';

@@ -1,6 +1,7 @@
 /**
- * The part of a document that the client of an earlier write had seen. Its writes are drafted against this part, as on
- * a replica that was cut off, and drop nothing else. docs/internals/data-model.md, M31 to M34.
+ * The part of a document that the client of a backdated write had seen. Its writes are drafted against this part, as at
+ * a disconnected replica, and drop nothing else (M29). So an unseen change of type does not fail the write, and
+ * `UPDATE_DIFFERENT` compares only with what the client saw.
  */
 import { TransactionConflictError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
@@ -29,9 +30,7 @@ export class SeenPart {
   readonly hints: MoveHints | undefined;
   readonly #writer: Writer;
   readonly #sight: Sight;
-  /**
-   * M31. The dots of which the client had not seen every entry: an operation drops a dot's entries, or none of them.
-   */
+  /** The dots of which the client had not seen every entry: an operation drops a dot's entries, or none of them. */
   readonly #unseen: readonly DotName[];
   /** H24. An undo's entries stand for those of many dots, so each is judged alone. */
   #hasUnseenRestored = false;
@@ -59,7 +58,10 @@ export class SeenPart {
     return this.#unseen.length === 0 && !this.#hasUnseenRestored && this.#sight.isUnseenAt === undefined;
   }
 
-  /** S63. If so, a removal is written even where nothing is shown: the hub applies it to the client's other entries. */
+  /**
+   * Whether the client may have entries at a linked site that have not arrived. If so, a removal is written even where
+   * nothing is shown, and the hub applies it to those entries.
+   */
   get mayLackOwn(): boolean {
     return this.#sight.mayLackOwn === true;
   }
@@ -101,7 +103,10 @@ export class SeenPart {
     return { root, operation: naming(distinctDots(dropped), operation) };
   }
 
-  /** H24. An operation cannot name a dot of which it must keep entries. These come first, and take the others. */
+  /**
+   * Splits an operation that must keep some entries of an undo, which all have one dot (H24). The returned operations
+   * come first, and drop the entries of that dot which the client had seen.
+   */
   partsOf(whole: DocumentNode | undefined, operation: WireOperation): readonly WireOperation[] {
     const { path } = operation;
     const map = !this.isWhole && 'floors' in operation && nodeAt(whole, path)?.map;
@@ -114,7 +119,10 @@ export class SeenPart {
     return parts;
   }
 
-  /** H37. Names what the client had seen at a path that others have written since. An undo may restore that. */
+  /**
+   * A removal that lists what the client had seen at a path that others have written since. If an undo restores those
+   * entries, they are removed again (H35).
+   */
   removalOfReplaced(whole: DocumentNode | undefined, path: Path, hint?: WireOperation): WireOperation | undefined {
     const then = !this.#sight.isWhole && nodeAt(this.#sight.seenVersion?.()?.root, path);
     if (!then || sameNode(then, nodeAt(whole, path))) return undefined;
@@ -147,7 +155,7 @@ export class SeenPart {
     );
   }
 
-  /** M34. @throws {TransactionConflictError} a part of the node has too many concurrent entries */
+  /** @throws {TransactionConflictError} a part of the node has too many concurrent entries */
   checkSiblings(whole: DocumentNode | undefined, path: Path): void {
     const { registers = [], map, counter } = (!this.isWhole && nodeAt(whole, path)) || {};
     const most = Math.max(registers.length, map?.presence.length ?? 0, counter?.presence.length ?? 0);
@@ -165,7 +173,7 @@ export class SeenPart {
     return isUnseen ? counter : undefined;
   }
 
-  /** M33. Whether the reset of a counter with unseen increments takes all that the client had seen of it. */
+  /** Whether the reset of a counter with unseen increments takes all that the client had seen of it. */
   resetsExactly(former: DocumentState | undefined, path: Path): boolean {
     const presence = nodeAt(former?.root, path)?.counter?.presence ?? [];
     return this.#sight.stateThen() !== undefined && !presence.some((stamp) => this.#sight.isUnconfirmed?.(stamp));
@@ -181,11 +189,11 @@ export class SeenPart {
   }
 
   /**
-   * M34. The unseen presence that an operation drops to stay within the limit. Presence has no value, and the oldest
+   * The unseen presence that an operation drops to stay within the limit. Presence has no value, and the oldest
    * says nothing that the rest does not: whoever has seen a later entry of the log has seen it, too.
    */
   #surplusPresence(whole: DocumentNode | undefined, { kind, path }: WireOperation): readonly DotName[] {
-    // R2. The presence of the root names the creators.
+    // The root's presence entries identify the document's creators (R2), so they are left as they are.
     const node = this.isWhole || path.length === 0 ? undefined : nodeAt(whole, path);
     const part = kind === 'increment' ? node?.counter : kind === 'makeMap' ? node?.map : undefined;
     if (part === undefined || part.presence.length < documentLimits.siblings) return [];
@@ -206,7 +214,7 @@ export class SeenPart {
     return distinctDots(stampsOf(node, 'floors' in operation).filter(isKept));
   }
 
-  /** M33. A cell has the increments of all clients of its replica, so only its former totals tell them apart. */
+  /** A cell has the increments of all clients of its replica, so only its former totals tell them apart. */
   #seenFloors(whole: DocumentNode | undefined, floors: readonly Floor[]): readonly Floor[] {
     return floors.flatMap((floor) => {
       if (!this.countedUnseen(whole, floor.path) && !this.#isHiddenUnseen(nodeAt(whole, floor.path))) return floor;

@@ -3,7 +3,7 @@ import type { DotName } from './delta.ts';
 import type { DocumentState } from './document-node.ts';
 import type { Stamp } from './stamp.ts';
 
-/** D50. A member that `migrate` has moved within the transaction that wrote it. */
+/** A member that `migrate` has moved within the transaction that wrote it. */
 export interface Arrival extends DotName {
   readonly path: Path;
 }
@@ -14,19 +14,21 @@ export interface Sight {
   readonly isWhole: boolean;
   /** Whether the client had seen an entry, or has written it. */
   has(stamp: Stamp): boolean;
-  /** W96. Whether a write that `has` knows only by its values at other keypaths counts as unseen at this one. */
+  /**
+   * Whether a write counts as unseen at this keypath, although `has` has recognized it by its values at other keypaths.
+   */
   readonly isUnseenAt?: ((stamp: Stamp, path: Path) => boolean) | undefined;
-  /** H24. Whether the original of a restored entry was not found, so that `has` may be wrong to say no. */
+  /** Whether the original of a restored entry was not found, so that `has` may wrongly return false (H24). */
   isInDoubt?(stamp: Stamp): boolean;
   /** The document as the client's token shows it; undefined if that is not known any more. */
   stateThen(): DocumentState | undefined;
-  /** H37. The newest version in the history that is not after the client's token or, without a token, its time. */
+  /** The newest version in the history that is not after the client's token or, without a token, its time. */
   seenVersion?(): DocumentState | undefined;
   /** Whether the client has written an entry, but had not got it back from the server. */
   isUnconfirmed?(stamp: Stamp): boolean;
-  /** S63. Whether the client may have written entries at a linked site that have not arrived here. */
+  /** Whether the client may have written entries at a linked site that have not arrived here. */
   readonly mayLackOwn?: boolean;
-  /** D48. Whether `migrate` has moved values out of a field. A spoke does not get the transactions of its hub. */
+  /** Whether `migrate` has moved values out of a field. A spoke does not get the transactions of its hub. */
   vacancyOf?(key: string): 'yes' | 'no' | 'unknown';
   readonly arrivals?: readonly Arrival[];
 }

@@ -1,8 +1,7 @@
 /**
- * Entries and their stamps: what a transaction wrote at a node, and when a later one drops it.
- * docs/internals/data-model.md, M2. An entry is live until a transaction that had seen it drops it. Source:
- * observed-remove sets, Shapiro et al., INRIA RR-7506 (2011), without tombstones: a log is applied in order, so nothing
- * older than a removal can still arrive.
+ * Entries and their stamps: what a transaction wrote at a node, and when a later one drops it (M2). An entry is live
+ * until a transaction that had seen it drops it. Source: observed-remove sets, Shapiro et al., INRIA RR-7506 (2011),
+ * without tombstones: a log is applied in order, so nothing older than a removal can still arrive.
  */
 import type { Dot, LogId, Origin, Position, Time, Writer } from './version.ts';
 
@@ -15,9 +14,12 @@ const timeRange = 2 ** 31;
 /** The size of the cache of sources, a power of two. Each slot holds the last source that hashed to it. */
 const placesForSources = 1024;
 
-/** M30. What the entries of a transaction that was made earlier say about it. */
+/** What the entries of a backdated write record about it (M30). */
 export interface Authorship {
-  /** A hash of the client that wrote the entry, if it has named itself; or the mark of an original (H24). */
+  /**
+   * A hash of the client that wrote the entry, if it has named itself. In an entry that an undo restored, a text that
+   * identifies the original (H24).
+   */
   readonly client: string | undefined;
   /** Whether the entry's time comes from the client. */
   readonly isEarlier: boolean;
@@ -124,7 +126,7 @@ export function makeStamp(
   return new Stamp(Source.of(log, origin, isDefault, timeAbove, by), position, number, timeBelow);
 }
 
-/** M11. Sorts latest first: by time, then origin, then number. Two entries of one part never compare equal. */
+/** Sorts latest first: by time, then origin, then number. Two entries of one part never compare equal. */
 export function compareStamps(a: Stamp, b: Stamp): number {
   const { source } = a;
   if (source.timeAbove !== b.source.timeAbove) return b.source.timeAbove - source.timeAbove;

@@ -60,7 +60,11 @@ export class CounterNode extends Stamp implements DocumentNode {
     this.downFloor = cell.downFloor;
   }
 
-  /** M6, at an empty node. @param before the cell's totals before, which become its floors @param after its totals */
+  /**
+   * The counter that an increment makes at an empty node.
+   * @param before the cell's totals before the increment, which become its floors
+   * @param after its totals
+   */
   static begun(stamp: Stamp, origin: Origin, birth: number, before: Totals, after: Totals): CounterNode {
     return new CounterNode(stamp, nothing, {
       origin,
@@ -72,7 +76,10 @@ export class CounterNode extends Stamp implements DocumentNode {
     });
   }
 
-  /** M6, if the writer had seen the presence. @param totals the cell's new totals */
+  /**
+   * The counter after an increment of its cell, by a writer who had seen its presence entry.
+   * @param totals the cell's new totals
+   */
   counted(stamp: Stamp, { up, down }: Totals): CounterNode {
     const { cellOrigin: origin, birth, upFloor, downFloor } = this;
     return new CounterNode(stamp, this.bases, {

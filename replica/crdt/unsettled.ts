@@ -1,7 +1,14 @@
 /**
- * Documents that a merge has made, and that nobody wrote: remnants, and documents with two creators. Only a creation
- * gives the root of a document a presence entry, so these have none, or several. docs/internals/access.md,
- * section "Rules after a merge".
+ * Unsettled documents, which a merge has made and nobody wrote: remnants, and documents with two creators. Only a
+ * creation gives the root of a document a presence entry, so these have none, or several.
+ *
+ * A value does not record what its writer had seen, and a removal leaves no tombstone. So these mixtures of two users'
+ * data look settled. Each needs two users who choose the same `_id`, and concurrent writes:
+ * - A document is removed and created again, while another replica accepts a write to the old one.
+ * - One creator removes the document before the creations merge. Its references then lead to the other's document.
+ * - Both creators write equal fields, so the members whom either has added all get access.
+ * - Before the creations merge, one creator writes a field that the other omitted, or each overwrites all members that
+ *   they gave a map. These writes count for both creators' versions.
  */
 import { formatKeypath } from '../values/keypath.ts';
 import { emptyObject, equalValues, type Value, type ValueObject } from '../values/value.ts';

@@ -1,4 +1,4 @@
-/** M19. How one upsert treats the values that a document shows. */
+/** How one upsert treats the values that a document shows. */
 import type { Path } from '../values/keypath.ts';
 import { equalValues, type Value } from '../values/value.ts';
 import type { DocumentNode } from './document-node.ts';

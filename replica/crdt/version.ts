@@ -1,7 +1,6 @@
 /**
- * Causality: logs, positions, chain hashes, dots and causal contexts. docs/internals/data-model.md, section
- * "Causality".
- * Source: dotted version vectors (Preguiça et al., 2010), where positions in a total order replace most of the vector.
+ * Causality: logs, positions, chain hashes, dots and causal contexts. Source: dotted version vectors (Preguiça et al.,
+ * 2010), where positions in a total order replace most of the vector.
  */
 
 /** A log's random id. */
@@ -57,7 +56,7 @@ export const noOthers: Context['others'] = new Map();
 /** For each log: its ancestors, and the position up to which it continues each. */
 export type Ancestry = ReadonlyMap<LogId, ReadonlyMap<LogId, Position>>;
 
-/** M30. What a transaction that was made earlier gives its entries. */
+/** The time and the client that a backdated write gives its entries (M30). */
 export interface Earlier {
   /** For the entries of operations that name their dots. Above 0, and not after the transaction's time. */
   readonly time: Time;
@@ -73,7 +72,7 @@ export interface Writer {
   /** With `position`: its place. Undefined while it is in no log. */
   readonly log: LogId | undefined;
   readonly position: Position;
-  /** M27. Whether other writers may have seen the transaction as void, although it counts here. */
+  /** Whether writers in a lost log may have seen the transaction as void, although it takes effect here. */
   readonly mayHaveBeenVoid?: boolean;
   /** Undefined for an ordinary transaction. */
   readonly earlier?: Earlier | undefined;

@@ -1,8 +1,8 @@
 /**
- * The traces of void transactions in a counter's cell. docs/internals/data-model.md, M26. An increment names the totals
- * of its origin before and after it. If an earlier increment is void, the totals of later ones include its amount,
- * which must not count. A void reset drops cells for its writer, so a later reset by that writer names no floors for
- * them. The amount of a transaction that the log went on without is void, too (M28).
+ * The traces of void transactions in a counter's cell (M26). An increment names the totals of its origin before and
+ * after it. If an earlier increment is void, the totals of later ones include its amount, which must not count. A void
+ * reset drops cells for its writer, so a later reset by that writer names no floors for them. The amount of a
+ * transaction that the log went on without is void, too (M28).
  */
 import { minus, sumOfAmounts } from '../../common/amounts.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
@@ -16,7 +16,7 @@ export interface VoidCount {
   readonly amount: number;
 }
 
-/** The totals that a void reset had seen, or that an increment reached which others may have seen as void (M27). */
+/** The totals that a void reset had seen, or that an increment reached which others may have seen as void. */
 export interface VoidReset extends Totals {
   readonly stamp: Stamp;
 }

@@ -9,7 +9,7 @@ import type { DocumentNode, FieldType } from './document-node.ts';
 import { nodeAt, shownType } from './node.ts';
 import { shownValue } from './shown.ts';
 
-/** M22. Checks the path of a write. */
+/** Checks the path of a write. */
 export function checkPath(kind: string, path: Path, levelsBelow: number): void {
   if (path.length > 0 && path[0] !== '_id' && path.length + levelsBelow <= documentLimits.documentDepth) return;
   const argument = `${kind}.path`;

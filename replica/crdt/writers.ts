@@ -34,7 +34,10 @@ export class DraftWriter implements Writer {
   }
 }
 
-/** S3. Covers everything, and notes the dots of other transactions that it is asked about. */
+/**
+ * A writer that covers everything, and records which dots of other transactions it was asked about. These become a
+ * spoke's `observed` (S3).
+ */
 export class ObservingWriter extends DraftWriter {
   /** By origin, the greatest number. */
   readonly observed = new Map<Origin, number>();
@@ -80,7 +83,7 @@ export class DeltaWriter implements Writer {
   covers(dot: Dot): boolean {
     const { context, observed } = this.#delta;
     if (covers(context, this.#delta, this.#ancestry, dot)) return true;
-    // S3
+    // A spoke's transaction also lists what it had seen by origin, as its positions mean nothing at the hub (S3).
     return observed !== undefined && dot.number <= (observed.get(dot.origin) ?? 0);
   }
 }

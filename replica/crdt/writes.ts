@@ -1,4 +1,4 @@
-/** Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, "Writes". */
+/** Turns users' writes into wire operations, based on what the writer sees. */
 
 import { isSameAmount } from '../../common/amounts.ts';
 import { BadUserInputError, IdImmutableError } from '../../common/errors.ts';
@@ -66,11 +66,14 @@ export class DocumentDraft {
   readonly #seen: SeenPart | undefined;
   /** The state with so many operations, each as if it had covered everything. */
   #won: { readonly state: DocumentState | undefined; readonly operations: number } | undefined;
-  /** W4. While this is set, the writes of a transaction that was made earlier are ordinary ones. */
+  /** While this is set, a backdated transaction makes ordinary writes, which replace all current values (W4). */
   isAsOfNow = false;
-  /** H37. While this is set, the removal of a missing field is an operation, which an undo can find. */
+  /**
+   * While this is set, the removal of a missing field is logged, so that the undo of an earlier removal sees that
+   * somebody else wanted it gone too.
+   */
   keepsHistory = false;
-  /** M39. While this is set, the operations on its node belong to it. */
+  /** While this is set, the operations on its node are marked as this backfill (M39). */
   backfill: Backfill | undefined;
 
   /**
@@ -99,7 +102,7 @@ export class DocumentDraft {
     return this.#state;
   }
 
-  /** W4. The state if each write had covered everything; undefined if each has. */
+  /** The state as if each backdated write had won all its conflicts (W4), or undefined if there were none. */
   get stateIfWon(): DocumentState | undefined {
     if (this.#seen?.isWhole !== false) return undefined;
     const { state, operations } = this.#won ?? { state: this.former, operations: 0 };
@@ -114,7 +117,7 @@ export class DocumentDraft {
     return this.isAsOfNow ? undefined : this.#seen;
   }
 
-  /** M32. The tree against which the next write is drafted. */
+  /** The tree against which the next write is drafted. */
   get #seenRoot(): DocumentNode | undefined {
     return this.#earlier ? this.#earlier.rootIn(this.#root) : this.#root;
   }
@@ -181,7 +184,8 @@ export class DocumentDraft {
 
   /**
    * Removes the whole document.
-   * @param endsCreation R1. What an earlier removal leaves is a remnant, even if the client had not seen the creation
+   * @param endsCreation makes what a backdated removal leaves a remnant (R1), even if the client had not seen the
+   * creation
    */
   remove(endsCreation = false): void {
     if (endsCreation && this.#earlier?.isWhole === false) {
@@ -192,9 +196,9 @@ export class DocumentDraft {
     this.#remove([]);
   }
 
-  /** S50. Makes an operation of another transaction anew. Like merging, it refuses no type. */
+  /** Makes an operation of another transaction anew. Like merging, it refuses no type. */
   redo(intent: Intent): void {
-    // M22. No other replica could decode the operation.
+    // No other replica could decode an operation with an invalid path.
     if (intent.path.length > 0) checkPath(intent.kind, intent.path, 0);
     const node = this.#nodeAt(intent.path);
     if ('observed' in intent) this.#apply(intent);
@@ -204,7 +208,7 @@ export class DocumentDraft {
     else if (node) this.#reset(intent.path, node);
   }
 
-  /** M19. Writes one member of an upserted object. */
+  /** Writes one member of an upserted object. */
   #upsertMember(path: Path, value: Value, options: UpsertOptions): void {
     if (isValueObject(value)) this.#upsertObject(path, value, options);
     else if (isNumber(value)) this.#upsertNumber(path, value, options);
@@ -221,7 +225,7 @@ export class DocumentDraft {
     for (const key of keys) this.#upsertMember(pathBelow(path, key), value[key] ?? null, options);
   }
 
-  /** M20. A document that was read, edited and written back must not turn its counters into numbers. */
+  /** A document that was read, edited and written back must not turn its counters into numbers. */
   #upsertNumber(path: Path, value: number | bigint, options: UpsertOptions): void {
     const node = this.#nodeAt(path);
     const type = node && shownType(node);
@@ -229,7 +233,7 @@ export class DocumentDraft {
     const counted = this.#earlier?.countedUnseen(options.isReset ? this.former?.root : this.#root, path);
     const isBase = counted && options.isReset && options.isCounter(path);
     if (counted && !(isBase && this.#earlier?.resetsExactly(this.former, path))) {
-      // M33. The client may have read another number than the counter has now. If that is in doubt, both are kept.
+      // The client may have read another number than the counter has now. If that is in doubt, both are kept.
       const read = options.isReset ? [] : [counterValue(counted), this.#earlier?.valueThen(counted, path)];
       if (!read.some((number) => isSameCount(number, value))) this.#assign(path, node, value, options.isDefault);
       return;
@@ -247,7 +251,7 @@ export class DocumentDraft {
     if (!isKept(node, value, options)) this.#assign(path, node, value, options.isDefault);
   }
 
-  /** M18. Sets a register or a map. */
+  /** Sets a register or a map. */
   #set({ path, value, as, isDefault = false }: SetOperation, isCounter: IsCounter): void {
     const isMap = isValueObject(value);
     if (as === 'MAP' && !isMap) throw new BadUserInputError('set.value', 'must be an object to be stored as a map');
@@ -265,7 +269,7 @@ export class DocumentDraft {
     }
   }
 
-  /** M21. Removes a value. */
+  /** Removes a value. */
   #remove(path: Path): void {
     this.#earlier?.checkOriginals(this.#root, path);
     if (path.length > 0) this.#earlier?.checkReset(this.#root, path);
@@ -283,10 +287,13 @@ export class DocumentDraft {
     if (former) this.#apply(former);
   }
 
-  /** M21. Turns a number into a counter, or brings back a hidden one. */
+  /**
+   * Turns a number into a counter. If that number was set over a counter, the hidden counter comes back with its
+   * previous value instead.
+   */
   #replaceWithCounter(path: Path): void {
     this.#makeAncestors(path);
-    // M32. If the number that the client saw is gone, its successor becomes the base.
+    // If the number that the client saw is gone, its successor becomes the base.
     const node = isLive(this.#nodeAt(path)) ? this.#nodeAt(path) : nodeAt(this.#root, path);
     const type = node && shownType(node);
     if (type === 'COUNTER') return;
@@ -298,7 +305,7 @@ export class DocumentDraft {
     this.#makeCounter(path, isHidden ? undefined : shown, false);
   }
 
-  /** M37. Settles a conflict for the map or the counter of a node, which goes on merging. */
+  /** Settles a conflict for the map or the counter of a node, which goes on merging. */
   #keep(path: Path, type: 'MAP' | 'COUNTER'): void {
     const node = this.#nodeAt(path);
     if (node === undefined || !(type === 'MAP' ? mapIsLive(node.map) : counterIsLive(node.counter)))
@@ -311,7 +318,7 @@ export class DocumentDraft {
   }
 
   /**
-   * M21. Turns a number or null into the counter that a definition has there. Replicas that do so at once write equal
+   * Turns a number or null into the counter that a definition has there. Replicas that do so at once write equal
    * bases, of which one counts. The base is default data, so that it loses to a number that somebody sets meanwhile.
    */
   #convertForCounting(path: Path, isCounter: IsCounter): void {
@@ -319,7 +326,8 @@ export class DocumentDraft {
     if (node === undefined || shownType(node) !== 'REGISTER' || !isCounter(path)) return;
     const shown = shownValue(node);
     if (shown !== null && !isNumber(shown)) return;
-    // M32. A value that has replaced the counter which the client saw is a conflict.
+    // If a value has replaced the counter that the client saw, it is not converted, and the increment conflicts with
+    // it.
     const seen = this.#nodeAt(path);
     if (node.counter !== undefined && (seen === undefined || shownType(seen) !== 'REGISTER')) return;
     const { isAsOfNow } = this;
@@ -332,7 +340,7 @@ export class DocumentDraft {
     }
   }
 
-  /** M21. Counts into a cell of this origin. */
+  /** Counts into a cell of this origin. */
   #increment(path: Path, by: number): void {
     if (!Number.isFinite(by)) throw new BadUserInputError('increment.by', 'must be a finite number');
     this.#makeAncestors(path);
@@ -367,7 +375,7 @@ export class DocumentDraft {
     });
   }
 
-  /** M17. Creates the maps above the written path, wherever nothing or null is shown. */
+  /** Creates the maps above the written path, wherever nothing or null is shown. */
   #makeAncestors(path: Path): void {
     let node = this.#seenRoot;
     for (let depth = 0; depth < path.length; depth++) {

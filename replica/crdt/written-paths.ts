@@ -9,7 +9,7 @@ import { isLive, sameNode, shownType } from './node.ts';
 /** Where an operation wrote, and how. */
 export type Write = Pick<WireOperation, 'kind' | 'path'>;
 
-/** S30. A refresh has no operations. These writes lead from one state of a document to the other. */
+/** A refresh has no operations. These writes lead from one state of a document to the other. */
 export const writesBetween = (
   before: DocumentState | undefined,
   after: DocumentState | undefined,
@@ -32,7 +32,10 @@ function* differences(
   }
 }
 
-/** H47. A completion removes nothing at a key of this prefix and its removal's id, below the removal's keypath. */
+/**
+ * The completion of a late removal identifies that removal by an operation that drops nothing. Its keypath is the
+ * removal's, plus a key of this prefix and the removal's id.
+ */
 export const completionPrefix = '__completes:';
 
 /** Leaves out maps that were made only to write below them, and the root, which has no keypath. */

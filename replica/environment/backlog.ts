@@ -1,5 +1,5 @@
 /**
- * L70. Bounds the work that has begun and waits for later turns, because it takes memory meanwhile. Work that does not
+ * Bounds the work that has begun and waits for later turns, because it takes memory meanwhile. Work that does not
  * fit waits before it begins; smaller work that fits passes it.
  */
 

@@ -7,7 +7,7 @@ export interface Timers {
   after(milliseconds: number, call: () => void): Disposable;
 }
 
-/** S52. The age of a time. One in the future comes from a clock that was set back since, and counts as just as old. */
+/** The age of a time. One in the future comes from a clock that was set back since, and counts as just as old. */
 export const ageOf = (milliseconds: number, timers: Pick<Timers, 'now'>): number =>
   Math.abs(timers.now() - milliseconds);
 

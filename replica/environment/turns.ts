@@ -129,7 +129,7 @@ export interface Meter {
   /** @returns the time, for `took` */
   begin(): number;
   took(begun: number): void;
-  /** Q50. What the work must wait for before its next turn; undefined if it may go on. */
+  /** What the work must wait for before its next turn, such as its client's time budget; undefined if it may go on. */
   readonly pause?: () => Promise<void> | undefined;
 }
 
@@ -142,16 +142,17 @@ export interface TurnsOptions {
   readonly afterMicrotasks?: (call: () => void) => void;
   /** How long large work may go on in one turn. */
   readonly milliseconds: number;
-  /** L89. How long it may go on if other work keeps the event loop busy. By default no longer. */
+  /**
+   * How long the work of one turn may take if other work keeps the event loop busy. By default, no longer than usual.
+   */
   readonly mostMilliseconds?: number;
   /** The size of the backlog, if not that of `turnLimits`. */
   readonly promisedItems?: number;
 }
 
 /**
- * Where work waits for a turn. The replica's own work waits in the background: commits, entries of the log,
- * checkpoints, snapshots, loads and index builds.
- * L76. The lines take turns, so none starves another.
+ * The queue in which work waits for a turn. The replica's own work waits in `background`: commits, log entries,
+ * checkpoints, snapshots, loads and index builds. The queues are served in rotation, so none starves another.
  */
 export type Line = 'requests' | 'events' | 'background';
 
@@ -165,7 +166,7 @@ const linesAfter = {
 export class Turns {
   /** The items of lists that are promised for later turns. */
   readonly backlog: Backlog;
-  /** Q84. A turn of `inBackground` is so many times as long as others. */
+  /** The factor by which a turn of `inBackground` is longer than others, while the checkpoint is behind. */
   haste = 1;
   readonly #options: TurnsOptions;
   /** Each call lets some work go on. They are made in the order of their line. */
@@ -195,7 +196,7 @@ export class Turns {
     return now >= this.#endsAt;
   }
 
-  /** L89. Whether events wait for their execution. */
+  /** Whether events wait for their execution. */
   get hasWaitingEvents(): boolean {
     return this.#waiting.events.size > 0;
   }
@@ -269,7 +270,10 @@ export class Turns {
     this.#resume(waiting, this.#lastLine === 'background' ? 1 : waiting.size);
   }
 
-  /** L89. Waiting work gets half the time that other work took twice in a row: one stall changes nothing. */
+  /**
+   * Lengthens the turns of waiting work to half the time that other work took twice in a row. A single stall changes
+   * nothing.
+   */
   #stretch(gap: number): void {
     const { milliseconds, mostMilliseconds = 0 } = this.#options;
     this.#milliseconds = Math.max(milliseconds, Math.min(Math.min(gap, this.#gap) / 2, mostMilliseconds));
@@ -277,8 +281,8 @@ export class Turns {
   }
 
   /**
-   * L76. Requests and events fill their turn: an operation may pause in many small parts, and turns may be few.
-   * @param most leaves out those who begin to wait in this turn
+   * Resumes as many requests or events as fit in the turn, because one operation may wait as many small jobs.
+   * @param most excludes the jobs that begin to wait in this turn
    */
   #resume(waiting: Set<() => void>, most: number): void {
     const [goOn] = waiting;

@@ -1,4 +1,4 @@
-/** What a site keeps of an erased document, so that no late write brings it back. docs/internals/erasure.md. */
+/** What a site keeps of an erased document, so that no late write brings it back. */
 import type { Delta, DocumentName } from '../crdt/delta.ts';
 import { documentExists, documentValue, listAt, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -13,15 +13,20 @@ import { hubCollection, isSystemCollection } from '../values/collections.ts';
 
 export const erasuresCollection = '__erasures';
 export const tombstonesCollection = '__erased';
-/** X9. A spoke's shadows of the hub's tombstones. They have no names, as most are outside its scope. */
+/**
+ * A spoke's copies of the hub's tombstones (X9). They identify documents only by hashes, as most are outside its scope.
+ */
 export const hubTombstonesCollection = '__erasedAtHub';
-/** X9. A spoke's shadows of the hub's records. */
+/** A spoke's reduced copies of the hub's records of erasures (X9). */
 export const hubErasuresCollection = '__erasuresAtHub';
-/** X7. The attachments of erased documents, until the job has looked for other uses. */
+/** The attachments of erased documents, until the job has looked for other uses. */
 export const erasedFilesCollection = '__erasedFiles';
-/** X5. The erased documents to which, or below which, a client has written without hearing of the drop. */
+/**
+ * The erased documents to which, or to whose dependents, a client's write was dropped without a refusal (X5). `tideline
+ * doctor` reports them.
+ */
 export const droppedWritesCollection = '__erasureDrops';
-/** X17. What was erased after the backup of a restored site, until the job has erased it again. */
+/** What was erased after the backup of a restored site, until the job has erased it again. */
 export const carriedCollection = '__erasuresCarried';
 
 export const isErasureCollection = (name: string): boolean => name.startsWith('__eras');
@@ -37,7 +42,7 @@ export type OwnersOf = (document: StoredDocument) => readonly DocumentName[];
 
 /** What the erasure job needs from a replica. */
 export interface ErasureSupport {
-  /** X6. By erasure, the attachments of the late writes that this replica has applied. The caller deletes entries. */
+  /** By erasure, the attachments of the late writes that this replica has applied. The caller deletes entries. */
   readonly lateWrites: Map<string, readonly string[]>;
   /** Stores `lateWrites` with the next checkpoint. */
   save(): void;
@@ -93,7 +98,7 @@ export function anyTombstoneOf(states: States, name: DocumentName): Tombstone | 
 /** A tombstone, or the request that precedes it. */
 export type ErasureMark = Omit<Tombstone, 'dot'>;
 
-/** X51. Like `tombstoneAt`, but a request counts until the job has written its tombstone. */
+/** Like `tombstoneAt`, but a request counts until the job has written its tombstone. */
 export function erasureAt(states: States, name: DocumentName, time: Time): ErasureMark | undefined {
   const erasure = tombstoneId(name);
   const isOfHub = isShared(states, name);
@@ -111,7 +116,7 @@ export function awaitsErasure(states: States, name: DocumentName): boolean {
   return record !== undefined && Number(valueAt(record, ['time'])) > (tombstoneOf(states, name)?.time ?? 0);
 }
 
-/** X18. Why a restored site serves nothing yet; undefined if no erasure waits. */
+/** Why a restored site serves nothing yet; undefined if no erasure waits. */
 export function awaitedErasures(reader: Pick<DocumentReader, 'count'>): string | undefined {
   if (reader.count(carriedCollection) === 0) return undefined;
   return 'this restored site is repeating the erasures that came after its backup';
@@ -119,7 +124,7 @@ export function awaitedErasures(reader: Pick<DocumentReader, 'count'>): string |
 
 export const isWhole = (state: DocumentState | undefined): boolean => documentExists(state) && !isRemnant(state);
 
-/** X4. The tombstone for a write of this time; undefined if the write is about a new document with the same id. */
+/** The tombstone for a write of this time; undefined if the write is about a new document with the same id. */
 export function tombstoneAt(states: States, name: DocumentName, time: Time): Tombstone | undefined {
   const tombstone = anyTombstoneOf(states, name);
   return tombstone && (time <= tombstone.time || !isWhole(states.state(name.collection, name.id)))
@@ -131,14 +136,14 @@ export function tombstoneAt(states: States, name: DocumentName, time: Time): Tom
 export function isLateWrite(states: States, name: DocumentName, writer: Writer): boolean {
   const dot = isSystemCollection(name.collection) ? undefined : tombstoneOf(states, name)?.dot;
   if (dot === undefined) return false;
-  // P29. The tombstone's chunk may be ahead of the transaction.
+  // During a load, the tombstone's chunk may be newer than the transaction (P29). That write is not late.
   const isAhead = writer.log !== undefined && dot.log === writer.log && dot.position > writer.position;
   return !isAhead && !writer.covers(dot);
 }
 
 const isTombstone = ({ collection }: DocumentName): boolean => collection === tombstonesCollection;
 
-/** X2. A transaction erases the documents whose tombstones it writes. @returns undefined if it erases nothing */
+/** A transaction erases the documents whose tombstones it writes. @returns undefined if it erases nothing */
 export function erasedBy(operations: Delta['operations']): ((name: DocumentName) => boolean) | undefined {
   if (!operations.some(isTombstone)) return undefined;
   const ids = new Set(operations.filter(isTombstone).map(({ id }) => id));

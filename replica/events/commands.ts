@@ -13,7 +13,7 @@ export type Writer = Pick<Replica, 'begin' | 'commit'>;
 const commandsCollection = '__sinkCommands';
 const none: readonly SinkCommand[] = [];
 
-/** O36. The record whose stamp tells when an existing sink began to select a collection. */
+/** The record whose stamp tells when an existing sink began to select a collection. */
 export const additionOf = (sink: string, collection: string): DocumentName => ({
   collection: '__sinkAdditions',
   id: `${sink} ${collection}`,

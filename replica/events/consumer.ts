@@ -1,6 +1,6 @@
 /**
- * The place of whoever delivers the events of a sink.
- * O14. It runs ahead of the sink's cursor, and returns there after a replay or a load.
+ * The place that the delivery of a sink's events has reached. It runs ahead of the stored cursor, which saves a
+ * transaction for each event, and returns there after a replay or a load.
  */
 import type { EventConsumer, EventLimit, SinkEvent } from '../events.ts';
 import { sendCommands, type Writer } from './commands.ts';

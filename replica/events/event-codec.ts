@@ -1,4 +1,4 @@
-/** The event of a transaction, as text. docs/internals/events.md, section "Records". */
+/** The event of a transaction, as text. See docs/internals/formats.md, "System collections". */
 import { eventLimits } from '../../common/limits/sinks.ts';
 import type { ByteReader } from '../codec/byte-reader.ts';
 import { decodeDocument, encodeDocument } from '../codec/document-codec.ts';
@@ -35,7 +35,7 @@ const contents = ['values', 'tooLarge', 'erased'] as const;
 const undoesTag = 1;
 const noDocument = new Uint8Array();
 
-/** H36. Whether a removal has found its document gone. Only the history takes such a change. */
+/** Whether a removal has found its document gone. Only the history takes such a change. */
 export const isIdle = ({ before, after, isErased }: AppliedChange): boolean => !before && !after && !isErased;
 
 export const kindOf = ({ before, after }: AppliedChange): EventChange['kind'] =>
@@ -48,7 +48,10 @@ export function eventOf(delta: Delta, applied: readonly AppliedChange[], withBef
   return { id: eventIdOf(delta), time: millisecondsOf(delta.time), author, subject, undoes, changes };
 }
 
-/** O12. Once something does not fit, nothing more of its kind is made. @param room the bytes that are left */
+/**
+ * A change as it is stored. Once the paths or values of one change do not fit, the later changes get none either.
+ * @param room the bytes that are left
+ */
 function storedChange(
   change: AppliedChange,
   withBefore: boolean,

@@ -1,6 +1,6 @@
 /**
  * Events and the states of sinks, as documents of a prefix. So they reach the table, backups and snapshots as all
- * documents do. docs/internals/events.md, section "Records".
+ * documents do. See docs/internals/formats.md, "System collections".
  */
 import { MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
@@ -35,9 +35,9 @@ export interface EventRecord {
   readonly storedAt: number;
   /** The encoded event. */
   readonly text: string;
-  /** H3. Those of a version in the index. */
+  /** The keys of a version in the index of versions. */
   readonly keys?: readonly string[] | undefined;
-  /** H6. What the record took before it was scrubbed, so that all replicas keep dropping the same events. */
+  /** What the record took before it was scrubbed, so that all replicas keep dropping the same events. */
   readonly bytes?: number | undefined;
 }
 
@@ -108,10 +108,10 @@ export class EventRecords {
   }
 
   /**
-   * O3. The records for the last chunks of a generation. Each list is made in the turn in which it is asked for. The
-   * last one has the states of the sinks; by then, all events that these have are in a list.
+   * The records for the last chunks of a snapshot (O3). Each list is made in the turn in which it is asked for. The
+   * last one has the states of the sinks, and by then all their events are in a list.
    * @param sinks as they are at each moment
-   * @param stored N2. By the birth of a sink, the count up to which earlier chunks have its events
+   * @param stored by a sink's `birth`, the count up to which reused chunks have its events
    */
   *chunks(
     sinks: ReadonlyMap<string, SinkState>,

@@ -25,7 +25,7 @@ export function eventsAfter(stored: StoredEvents, sink: SinkState, after: Place,
   return events;
 }
 
-/** O9. */
+/** The item that tells a receiver how many events were dropped before it got them. */
 function gapAfter({ oldest, droppedUpTo }: SinkState, after: Place): SinkEvent {
   const cursor = cursorOf(oldest);
   const id = hashedId(`${cursorOf(after)} ${cursor}`);

@@ -1,7 +1,8 @@
 /**
- * Keeps the selections of this process registered, and drops what is too old.
- * O13. A replica only adds and confirms its own selections. Others end by lapsing, so replicas with different
- *      definitions never undo each other's.
+ * Keeps the selections of this process's sinks registered, and drops the events that are too old.
+ *
+ * A replica only adds and confirms its own selections. A selection that nobody confirms lapses, so replicas with
+ * different definitions never undo each other's.
  */
 import { TidelineError } from '../../common/errors.ts';
 import { eventLimits } from '../../common/limits/sinks.ts';

@@ -1,5 +1,5 @@
 /**
- * H6. Takes the values of erased documents out of the records of one sink. It gets the records newest first, so it
+ * Takes the values of erased documents out of the records of one sink. It gets the records newest first, so it
  * meets each erasure before the changes that the erasure covers, and leaves a later document of the same id alone.
  */
 import { textOfKey } from '../query/indexes/attachment-index.ts';

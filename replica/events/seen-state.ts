@@ -1,4 +1,4 @@
-/** H37. Finds the version of a document that a client had seen, by a binary search of the history. */
+/** Finds the version of a document that a client had seen, by a binary search of the history. */
 import type { DocumentName } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Stamp } from '../crdt/stamp.ts';

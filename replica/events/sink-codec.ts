@@ -1,4 +1,4 @@
-/** The states of sinks, and commands, as text. docs/internals/events.md, section "Records". */
+/** The states of sinks, and commands, as text. See docs/internals/formats.md, "System collections". */
 import type { ByteReader } from '../codec/byte-reader.ts';
 import type { ByteWriter } from '../codec/byte-writer.ts';
 import { fromText, readFlag, toText } from './binary-text.ts';

@@ -1,6 +1,6 @@
 /**
  * What a site knows of one sink, and the commands that change it. Only the log decides it, so all replicas have the
- * same at the same position. docs/internals/events.md.
+ * same at the same position.
  */
 import { eventLimits } from '../../common/limits/sinks.ts';
 import type { SinkSelection } from '../events.ts';
@@ -20,7 +20,7 @@ export interface Declaration {
 export interface SinkState {
   /** Tells it from earlier sinks of its name. */
   readonly birth: string;
-  /** O13. It selects what any of them selects. Without any, it is dropped. */
+  /** The sink stores what any of these selects. Without any, it is dropped. */
   readonly declarations: readonly Declaration[];
   /** The places before the oldest stored event, and after the newest. */
   readonly oldest: Place;

@@ -1,7 +1,9 @@
 /**
- * The sinks of a prefix, and their events: a transactional outbox that every replica derives from the log.
- * O1. A sink stores from the transaction on that declares it. Without sinks, nothing is stored.
- * O2. Each transaction that counts makes one event for each sink that selects one of its documents.
+ * The sinks of a prefix, and their events: a transactional outbox that every replica derives from the log (O3). The log
+ * itself cannot serve, because it is trimmed, and has operations instead of values.
+ *
+ * A sink stores events from the transaction on that declares it. Each transaction that takes effect makes one event for
+ * each sink that selects one of its documents.
  */
 import { isUndecodable } from '../../common/errors.ts';
 import { eventLimits } from '../../common/limits/sinks.ts';
@@ -57,7 +59,7 @@ export class StoredEvents {
   readonly #documents: RecordDocuments;
   readonly #records: EventRecords;
   #sinks: Map<string, SinkState>;
-  /** O3. What was loaded has the effects of the log up to here. */
+  /** The loaded snapshot already has the events of the log up to this position (O3). */
   #loadedUpTo: Position = 0;
 
   /** @param changed learns each record that is written @throws {MalformedBytesError} @throws {UnknownFormatError} */
@@ -97,7 +99,10 @@ export class StoredEvents {
     return this.#records.chunks(this.#sinks, chunkDocuments, stored);
   }
 
-  /** O3. The documents have all chunks of a generation. @param label that of its last chunk */
+  /**
+   * Call it once the documents have all chunks of a snapshot (O3).
+   * @param label that of its last chunk
+   */
   *loaded(label: Position): Steps<void> {
     this.#loadedUpTo = label;
     this.#sinks = this.#records.sinks();
@@ -112,7 +117,8 @@ export class StoredEvents {
     if (this.#sinks.size === 0) return;
     const all = changesOf(transaction);
     for (const [name, sink] of this.#sinks) {
-      // H2 needs every change. H6 needs every erasure: the sink may have selected the collection earlier.
+      // The history needs every change, as each version is completed by the next. A sink needs every erasure, as it may
+      // have selected the collection earlier.
       const isSelected = (one: AppliedChange) => one.isErased || (!isIdle(one) && selects(sink, one.collection));
       const changes = isHistory(sink) ? all : all.filter(isSelected);
       if (changes.length === 0) continue;
@@ -121,7 +127,7 @@ export class StoredEvents {
     }
   }
 
-  /** H6. Rewrites the records that have values of erased documents. Changes no sink, and may be done again. */
+  /** Rewrites the records that have values of erased documents. Changes no sink, and may be done again. */
   *scrub(): Steps<void> {
     for (const [name, sink] of [...this.#sinks]) {
       const scrubber = new Scrubber();
@@ -151,7 +157,7 @@ export class StoredEvents {
       return declared(sink ?? newSink(command.sink, nameOf(delta), now), command.selection, now);
     if (sink === undefined) return undefined;
     if (command.kind === 'tidy') return this.#tidied(sink, now);
-    // O4. Who names a place of another history has not seen the events that come before it here.
+    // A cursor of another history would skip the events that come before it in this one.
     if (!this.has(sink, command.to)) return undefined;
     if (command.kind === 'replay') return { ...sink, cursor: command.to, epoch: nameOf(delta) };
     const goesOn = command.epoch === sink.epoch && command.to.count > sink.cursor.count;
@@ -165,12 +171,12 @@ export class StoredEvents {
     this.#records.setEvent(former, newest.count, event);
     const cursor = isPulled(former) ? newest : former.cursor;
     let sink = { ...former, newest, cursor, bytes: former.bytes + bytesOf(event) };
-    // O9. A sink never stops writes.
+    // The oldest events are dropped even if they are undelivered, so that a sink never stops writes.
     while (sink.bytes > greatest(sink, 'keptBytes') && storedCount(sink) > 1) sink = this.#withoutOldest(sink);
     return sink;
   }
 
-  /** H1. Nobody acknowledges versions, so they need no chain. */
+  /** Stores a version for each change. Nobody acknowledges versions, so they need no chain hash. */
   #withVersions(former: SinkState, delta: Delta, changes: readonly AppliedChange[]): SinkState {
     const storedAt = Math.max(former.clock, millisecondsOf(delta.time));
     let [count, bytes] = [former.newest.count, former.bytes];
@@ -182,13 +188,13 @@ export class StoredEvents {
     }
     const newest = { count, chain: '' };
     let sink = { ...former, newest, cursor: newest, bytes };
-    // H4. `tidy` brings the history down to a lowered bound, which would take too long in one turn.
+    // `tidy` brings the history down to a lowered bound, which would take too long in one turn.
     const most = Math.max(greatest(sink, 'keptBytes'), former.bytes);
     while (sink.bytes > most && storedCount(sink) > 0) sink = this.#withoutOldest(sink);
     return sink;
   }
 
-  /** O9, O13. Drops no more events than fit into a turn. */
+  /** Drops no more events than fit into a turn. */
   #tidied(former: SinkState, now: number): SinkState {
     let sink: SinkState = { ...former, declarations: former.declarations.filter((one) => !hasLapsed(one, now)) };
     const isEnough = () =>
@@ -236,7 +242,7 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
     const before = isErased ? undefined : existingState(record?.before);
     const after = existingState(record?.state);
     if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
-    // H36. The keypaths of a late write may hold erased values.
+    // The keypaths of a late write may hold erased values.
     if (before === after && (before || isErased || record?.isLate || delta.refresh || operations.length === 0)) return;
     const listed = delta.undoes && operations.every(isEmptyUndo) ? [] : operations;
     const writes = delta.refresh ? writesBetween(before, after) : listed;

@@ -1,4 +1,4 @@
-/** Reads the history of a prefix by its index. The cost depends on what is returned, not on what is stored (H3). */
+/** Reads the history of a prefix by its index. The cost depends on what is returned, not on what is stored. */
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import type { DocumentName } from '../crdt/delta.ts';
@@ -200,7 +200,7 @@ export class StoredVersions implements Versions {
     }
   }
 
-  /** H6. Undefined if the document was erased since, whether or not this replica has scrubbed the record yet. */
+  /** Undefined if the document was erased since, whether or not this replica has scrubbed the record yet. */
   #version(number: number): DocumentVersion | undefined {
     const { text, keys = [] } = this.#record(number);
     const stored = decodeVersion(text);
@@ -223,7 +223,7 @@ export class StoredVersions implements Versions {
     });
   }
 
-  /** H2 */
+  /** The document before a version's change. A reverse delta is applied to the document after it. */
   #before({ former, isPart, writes }: StoredVersion, after: () => DocumentState | undefined) {
     if (former.length === 0) return undefined;
     if (!isPart) return decodeDocument(former);
@@ -231,7 +231,10 @@ export class StoredVersions implements Versions {
     return later && reverted(later, decodeDocument(former), writes);
   }
 
-  /** H2. Goes forward to a whole document, and back from there. */
+  /**
+   * The document after a version's change. Finds the next version that stores a whole document, and applies the reverse
+   * deltas back from there.
+   */
   #after(version: StoredVersion, number: number): DocumentState | undefined {
     if (version.kind === 'removed') return undefined;
     if (this.#lastAfter?.number !== number) {

@@ -1,4 +1,4 @@
-/** The version of a document, as text and keys. docs/internals/history.md, section "Records". */
+/** The version of a document, as text and keys. See docs/internals/formats.md, "System collections". */
 
 import { historyLimits } from '../../common/limits/history.ts';
 import { encodeDocument } from '../codec/document-codec.ts';
@@ -33,7 +33,7 @@ export interface StoredVersion
   /** Among the versions of its transaction. */
   readonly index: number;
   readonly isErased: boolean;
-  /** H2. The encoded document before the change; empty if there was none. */
+  /** The encoded document before the change; empty if there was none. */
   readonly former: Uint8Array;
   /** Whether `former` is only a reverse delta. */
   readonly isPart: boolean;
@@ -94,7 +94,10 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
   });
 }
 
-/** H2. Undefined if the version stores the whole document. All replicas draw the same lot, and no client can. */
+/**
+ * The reverse delta to store, or undefined for the whole document. Some versions of a large document are whole, to
+ * bound the deltas that a read applies. A hash picks them, so all replicas pick the same, and no client can.
+ */
 function partToStore(delta: Delta, { before, after, operations }: AppliedChange): DocumentState | undefined {
   const { wholeTextBytes, wholeEvery } = historyLimits;
   if (!before || !after || delta.refresh || sizeOfDocument(before).textBytes <= wholeTextBytes) return undefined;
@@ -107,7 +110,7 @@ const attachmentsTakenBy = ({ before, after }: AppliedChange): readonly string[]
   return taken.length > 1 ? sortStrings([...new Set(taken)]) : taken;
 };
 
-/** H6. Keeps only what lets readers find the other versions of the transaction. */
+/** The version of an erased document. It keeps only what lets readers find the other versions of the transaction. */
 export const erasedVersion = (version: StoredVersion, keys: readonly string[]): EncodedVersion => ({
   text: encodeVersion({
     ...version,

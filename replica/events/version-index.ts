@@ -1,4 +1,4 @@
-/** H3. The index of versions. Each record lists its own keys, so the index needs no codec. */
+/** The index of versions. Each record lists its own keys, so the index needs no codec. */
 import type { DocumentName } from '../crdt/delta.ts';
 import { valueAt } from '../crdt/document.ts';
 import type { EventChange } from '../events.ts';

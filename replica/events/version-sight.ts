@@ -43,7 +43,8 @@ export function decodeSight(bytes: Uint8Array, ancestry: Ancestry): VersionSight
   const removals: VersionSight['removals'][number][] = [];
   for (const removal of delta.operations.flatMap(({ operations }) => operations.filter(isRemoval))) {
     const first = removals.at(-1);
-    // H37. The first removal of a keypath has dropped all that the client had seen there.
+    // A backdated removal may have a second operation, with the entries that its client had seen and that others have
+    // replaced since.
     if (first?.observed && !first.replaced && removal.observed && equalValues(first.path, removal.path))
       removals.splice(-1, 1, { ...first, replaced: removal.observed, floors: [...removal.floors, ...first.floors] });
     else removals.push(removal);

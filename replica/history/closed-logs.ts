@@ -1,10 +1,10 @@
 /**
- * Closed logs: the ancestors of the present log, and the logs that were closed beside them. docs/internals/protocol.md,
- * P43.
+ * Closed logs: the logs that healing has replaced (P47).
  *
- * An *ancestor* is a closed log whose history, up to where it was closed, is the beginning of the present log's. The
- * list keeps some of its chain hashes, so that a replica that followed an ancestor can find the position where its own
- * history branched off.
+ * An ancestor is a closed log whose history, up to where it was closed, is the beginning of the present log's. It stays
+ * in the list for ever, because dots may refer to it. The list keeps some of its chain hashes, so that a replica that
+ * followed it can find the position where its own history branched off. Of the other closed logs, only the newest are
+ * kept.
  */
 import { logLimits } from '../../common/limits/log.ts';
 import type { Ancestry, Head, LogId, Mark, Position } from '../crdt/version.ts';
@@ -33,7 +33,7 @@ export function ancestryOf(log: LogId, closedLogs: readonly ClosedLog[]): Ancest
 }
 
 /**
- * P43. The list of closed logs for a new log: the ancestors of the healer's log and that log itself, then the log that
+ * The list of closed logs for a new log: the ancestors of the healer's log and that log itself, then the log that
  * Redis holds and the logs closed before it, unless they are ancestors. The new log contains nothing of these but what
  * is appended to it again.
  * @param own the healer's position @param marks chain hashes of its own log, rising
@@ -73,7 +73,7 @@ function thinned(marks: readonly ClosedMark[], consecutive: number): readonly Cl
 }
 
 /**
- * P50. Whether a token's position in a closed log belongs to the history that the present log grew from. Positions
+ * Whether a token's position in a closed log belongs to the history that the present log grew from. Positions
  * older than the chain hashes that are kept without gaps are assumed to belong to it.
  * @param position may lie within an entry, whose chain hash then applies @param beginning the first digits of the chain
  * hash

@@ -1,11 +1,12 @@
 /**
- * Cuts causal contexts for another history. A context names a position in a log. If a log was rolled back, two
- * histories share one log id, and the same position means different transactions in each. So a transaction that enters
- * another history gets a new context: the position where the two branch, and by origin the transactions that its writer
- * saw after that. docs/internals/protocol.md, P42.
+ * Translates ("cuts") causal contexts for another history (P48). A context names a position in a log. If a log was
+ * rolled back, two histories share one log id, and the same position means different transactions in each. So a
+ * transaction that enters another history gets a new context: the position where the two branch, and by origin the
+ * transactions that its writer saw after that.
  *
  * This preserves the meaning: a log keeps each origin's transactions in the order of their numbers, so a writer that
- * saw one of them saw all before it.
+ * saw one of them saw all before it. If the chain hash at a position is unknown, a later position is used, so the
+ * context may grow but never shrinks.
  */
 import type { Delta } from '../crdt/delta.ts';
 import type { Context, Head, LogId, Mark, Origin, Position } from '../crdt/version.ts';

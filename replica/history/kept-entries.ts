@@ -1,6 +1,6 @@
 /**
  * The newest entries that this replica applied, up to a number of bytes. If it loads a log that lacks them, it appends
- * them again. docs/internals/protocol.md, P48.
+ * them again (P48).
  */
 import type { Delta } from '../crdt/delta.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
@@ -76,7 +76,7 @@ export class KeptEntries {
   }
 
   /**
-   * P42. The histories in which the kept entries were applied. They are needed to cut contexts, even if an entry was
+   * The histories in which the kept entries were applied. They are needed to translate contexts, even if an entry was
    * appended to several logs.
    */
   histories(): ReadonlySet<AppliedHistory> {
@@ -123,7 +123,7 @@ export class KeptEntries {
     return lacking;
   }
 
-  /** X26. Drops the entries up to that of a position, which may be in an earlier log. */
+  /** Drops the entries up to that of a position, which may be in an earlier log. */
   dropUpTo(log: LogId, position: Position): void {
     const last = [...this].findLastIndex((entry) => entry.log === log && entry.first <= position);
     for (let dropped = 0; dropped <= last; dropped += 1) this.#dropOldest();

@@ -30,7 +30,7 @@ export function stagedAgain({ delta, context }: KeptTransaction): StagedTransact
   };
 }
 
-/** P42. Cuts the original context for another history. */
+/** Translates a transaction's original context for another history. */
 export function recut(transaction: StagedTransaction, cut: CutContext): StagedTransaction {
   const { bytes, delta, context } = transaction;
   return { ...transaction, delta: { ...delta, context: cut(decodeDelta(bytes), context) } };

@@ -1,4 +1,4 @@
-/** S35. The removals of spokes whose `onRemove` the hub has yet to complete. */
+/** The removals of spokes whose `onRemove` the hub has yet to complete, because a spoke may not have all dependents. */
 import { type DocumentName, keyOf } from '../crdt/delta.ts';
 import { documentValue } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';

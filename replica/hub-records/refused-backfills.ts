@@ -1,4 +1,4 @@
-/** S50, M39. Makes the operations of a refused write anew, so that its backfills keep the stamps of their sources. */
+/** M39. Makes the operations of a refused write anew, so that its backfills keep the stamps of their sources. */
 import { type Backfill, type Backfilling, isEdit } from '../crdt/backfill.ts';
 import type { Intent } from '../crdt/delta.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';

@@ -1,4 +1,4 @@
-/** S7, S50. How a hub stores the content of a refused write, and reads it again. */
+/** S7. How a hub stores the content of a refused write, and reads it again. */
 
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
@@ -78,7 +78,7 @@ function deltaInParts(reader: Pick<DocumentReader, 'get'>, record: StoredDocumen
   return decodeDelta(Buffer.from(text, 'base64'));
 }
 
-/** X8. Takes documents out of a refused write. A write with no document left loses its record. */
+/** Takes documents out of a refused write. A write with no document left loses its record. */
 export function keepOfRefused(writer: DocumentWriter, record: StoredDocument, keeps: (index: number) => boolean): void {
   const kept = <Item>(items: readonly Item[]) => items.filter((_, index) => keeps(index));
   const json = valueAt(record.state, ['writes']);
@@ -99,7 +99,7 @@ export function keepOfRefused(writer: DocumentWriter, record: StoredDocument, ke
 export const attachmentsOfRefused = ({ state }: StoredDocument): readonly string[] =>
   String(valueAt(state, ['writes']) ?? valueAt(state, ['attachments'])).match(/attachment_[0-9a-f]{64}/g) ?? [];
 
-/** S51. The field `attachmentRights` of a record. */
+/** The field `attachmentRights` of a record. */
 export const storedRights = (rights: ReadonlyMap<string, AttachmentRight>): string => JSON.stringify([...rights]);
 
 /** By attachment, the rights that the spoke had when the hub refused its write. */

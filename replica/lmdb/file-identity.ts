@@ -1,4 +1,7 @@
-/** Tells a file from its copies. docs/internals/protocol.md, P98. */
+/**
+ * Tells a file from its copies, by its device, inode and creation time, and on Linux by the boot id. A process on a
+ * copy must not continue the origin in the clean mark, because the original may do so too. A new origin is always safe.
+ */
 import { readFile, stat } from 'node:fs/promises';
 
 /** Linux chooses it at random at each boot. */

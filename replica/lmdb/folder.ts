@@ -1,6 +1,6 @@
 /**
- * A data folder. One process holds it at a time, and its kind never changes, except by P80 and in a restored
- * copy. docs/internals/protocol.md, P15 and P16.
+ * A data folder. One process holds it at a time. Its namespace never changes, and its kind only when an embedded site
+ * moves into Redis, or in a restored copy.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -28,7 +28,10 @@ import { TooLateFile } from './too-late.ts';
 import { upgradeFormat1 } from './upgrades/folder-format-1.ts';
 import { dropOldIndexes } from './upgrades/index-pages.ts';
 
-/** The first one that this version reads, and that of a new folder. Each site format above 2 adds one to that (C7). */
+/**
+ * For each kind of folder, the first format that this version reads, and that of a new folder. Each site format above 2
+ * adds one to the latter, so that a release which cannot read the contents refuses the folder.
+ */
 const formats = {
   EMBEDDED: { first: 1, usual: 2 },
   REPLICA: { first: 1, usual: 1 },
@@ -248,7 +251,10 @@ export class FolderRecord implements KeptFormat {
   }
 }
 
-/** P80. The folder's table has all of the site by now, so its log is deleted. */
+/**
+ * Turns the folder of an embedded site into a replica's. Its checkpoint has the whole site by now, so its log is
+ * deleted.
+ */
 async function move(record: FolderRecord, log: LmdbLog): Promise<void> {
   await record.write({ kind: 'REPLICA' });
   await log.clear();
@@ -279,7 +285,7 @@ interface Identity {
   readonly namespace: string;
 }
 
-/** P16. Checks the folder's record of itself, or creates it in a new folder. */
+/** Checks the folder's record of itself, or creates it in a new folder. */
 function identify(path: string, store: Store, meta: Table, { kind, namespace }: DataFolderOptions): Identity {
   const found = store.exclusively(() => {
     const current = meta.get(identityKey);

@@ -1,7 +1,9 @@
 /**
- * Q83. Ascending keys fill the pages of a table, wherever they go. LMDB leaves a page full only if the key that splits
- * it is its last one. So the few records that follow a gap in the same page would leave each page half empty, while
- * they move on from one to the next. A transaction ends the page at the gap, with two temporary records.
+ * Makes ascending keys fill LMDB's pages, wherever in the table they are inserted.
+ *
+ * LMDB leaves a page full only if the key that splits it is its last one. If a few existing records follow the
+ * insertion point, they move along from page to page, and leave each half empty. So a transaction first ends the page
+ * at that gap, with two temporary records.
  */
 import type { Write } from './store.ts';
 import type { Table } from './table.ts';

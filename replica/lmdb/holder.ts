@@ -1,10 +1,9 @@
 /**
- * The lock on a data folder. docs/internals/protocol.md, P15.
- * The holder listens on a Unix socket in the folder, or on Windows on a named pipe.
- * The system closes the socket however the process ends, so a dead
- * holder is detected at once. A record in the store names the socket, and is replaced in a transaction that excludes
- * other processes: of two processes that both find the former holder dead, only one gets the folder. Each holder's
- * socket has its own name, so no process ever removes one that is in use.
+ * The lock on a data folder. The holder listens on a Unix socket in the folder, or on Windows on a named pipe. The
+ * system closes the socket however the process ends, so a dead holder is detected at once. A record in the store names
+ * the socket, and is replaced in a transaction that excludes other processes: of two processes that both find the
+ * former holder dead, only one gets the folder. Each holder's socket has its own name, so no process ever removes one
+ * that is in use.
  */
 import { statfs, unlink } from 'node:fs/promises';
 import { join } from 'node:path';

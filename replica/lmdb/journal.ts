@@ -1,6 +1,7 @@
 /**
- * The journal: what a replica keeps on its own disk in addition to the log, on LMDB. docs/internals/protocol.md, P17
- * and P18.
+ * The journal on LMDB: the ordered, bounded queue of a replica's transactions that are not in the log yet. It also has
+ * the clean mark, with which the next process may continue this one's origin. That mark is deleted as soon as it is
+ * read, so a process after a crash takes a new origin.
  */
 import { MalformedBytesError, StoreUnavailableError, UnknownFormatError } from '../../common/errors.ts';
 import type { Origin } from '../crdt/version.ts';
@@ -156,7 +157,7 @@ export class LmdbJournal implements Journal {
       if (bytes === undefined) return undefined;
       await this.#store.commit([[this.#meta, cleanMarkKey, undefined]]);
       const [origin, numberText, secret, fileIdentity] = bytes.toString('latin1').split('\n');
-      // P98. The file that this one was copied from has the same mark, and may have used it.
+      // The file that this one was copied from has the same clean mark, and may have used it.
       if (fileIdentity !== (await this.#fileIdentity())) return undefined;
       const number = parseNumber(numberText);
       // A damaged mark counts as none: the process then takes a new origin.

@@ -1,6 +1,6 @@
 /**
- * The log of an embedded site on LMDB. docs/internals/protocol.md, P13 and P14. Entries, origins and head are written
- * in one transaction, which is on disk when append resolves.
+ * The log of an embedded site on LMDB. Entries, origins and head are written in one transaction, which is on disk when
+ * append resolves.
  */
 import { LogUnavailableError, MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
 import { forgettingLimits } from '../../common/limits/erasure.ts';
@@ -197,7 +197,7 @@ export class LmdbLog implements Log {
     }
   }
 
-  /** P14. The oldest entries that the tables have, until they reach a size or a position. */
+  /** The deletions of the oldest entries whose effects the checkpoint has, until they reach a size or a position. */
   #oldest(wantedBytes: number, upTo: Position): { writes: Write[]; bytes: number } {
     const writes: Write[] = [];
     let bytes = 0;

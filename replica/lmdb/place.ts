@@ -1,4 +1,6 @@
-/** The two places for a table in a store. docs/internals/protocol.md, P33. */
+/**
+ * A store has two sets of LMDB tables for a checkpoint, so that a load can fill one while the other stays valid (P33).
+ */
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
 import type { Position } from '../crdt/version.ts';
@@ -52,7 +54,7 @@ export async function clear(tables: readonly Table[]): Promise<void> {
   }
 }
 
-/** X26. The next writes that drop the kept entries up to a position; none once all are gone. */
+/** The next writes that drop the kept entries up to a position; none once all are gone. */
 export function droppingEntries({ runs }: Place, upTo: Position): readonly Write[] {
   const keys = [...runs.getKeys({ end: numberKey(upTo + 1), limit: turnLimits.keysPerTurn })];
   if (keys.length > 0) return keys.map((key) => [runs, key, undefined]);

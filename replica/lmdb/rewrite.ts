@@ -1,6 +1,9 @@
 /**
- * X25. Replaces the file of a store by a new file with the same records, while the store takes writes. LMDB keeps the
+ * Replaces the file of a store by a new file with the same records, while the store takes writes. LMDB keeps the
  * bytes of deleted records in free pages and inside used pages, so the records are copied one by one.
+ *
+ * LMDB's own compacting copy would not do: it misses the commits during the copy, and copies stale bytes at the edges
+ * of each page's free space.
  */
 import { chmod, mkdir, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -68,7 +71,7 @@ async function moveInto(
     const table = next.table(tableName);
     const source = tableToCopy(store, table.name);
     let after: Buffer | undefined;
-    // The copy reads the other records later. Written ahead of it, they would leave each page half empty (Q83).
+    // The copy reads the other records later. If they were written ahead of it, they would leave each page half empty.
     const isPassed = ([{ name }, key]: Write) =>
       copied.has(name) || (name === table.name && after !== undefined && key.compare(after) <= 0);
     do {

@@ -1,8 +1,8 @@
-/** The records of a table with their checksums. docs/internals/protocol.md, P86. */
+/** The records of a table with their checksums. */
 import { crc32 } from 'node:zlib';
 import { MalformedBytesError } from '../../common/errors.ts';
 
-/** P86. The first byte of a record with a checksum. */
+/** The first byte of a record with a checksum. */
 const sealedFormat = 4;
 const checksumAt = 1;
 const contentAt = 5;
@@ -63,9 +63,9 @@ const residue = 0x2144df1c;
 const checksumBytes = contentAt - checksumAt;
 
 /**
- * Q94. Checks many small records in one pass, as a call of `crc32` takes longer than the bytes of one. It joins their
- *      contents, each with its checksum behind it. A sound one leaves the residue, which the first bytes of the next
- *      one cancel. So each begins as it would alone, and the damage of one stays in the result up to the end.
+ * Verifies the checksums of many small records in one call of `crc32`, whose overhead exceeds the work for one record.
+ * It joins their contents, each followed by its checksum. An intact record leaves the CRC's constant residue, which the
+ * first bytes of the next one cancel. So each starts as it would alone, and damage stays in the result to the end.
  */
 export class JointCheck {
   readonly #bytes = new Uint8Array(16 * mostViewedBytes);
@@ -110,7 +110,7 @@ export function stateIn(bytes: Uint8Array): Uint8Array | undefined {
   const format = bytes.length === 0 ? 0 : (bytes[0] ?? 0);
   const content = checkedContent(bytes);
   if (format === sealedFormat) return content;
-  // P86. If the checksum is right behind another first byte, that byte is damaged. Otherwise it is a state of document
+  // If the checksum is right behind another first byte, that byte is damaged. Otherwise it is a state of document
   // formats 1 to 3, stored as it is, or a later version wrote the record.
   return format > 0 && content === undefined ? viewFrom(bytes, 0) : undefined;
 }

@@ -1,4 +1,7 @@
-/** P102. Takes the table out of a copy of another replica's store. Nothing else in that store is read. */
+/**
+ * Takes the checkpoint out of a copy of another replica's store. The copy's journal, clean mark, evictions and lock
+ * belong to that replica, and are never read.
+ */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SeedUnusableError } from '../../common/errors.ts';

@@ -1,4 +1,4 @@
-/** Walks the records of a collection's documents where they lie, and checks each (P86). */
+/** Walks the records of a collection's documents where they lie, and checks each. */
 import type { StateVisitor } from '../table/table.ts';
 import { notedId, rangeAfter } from './keys.ts';
 import { damagedState, JointCheck, malformed, stateIn, uncheckedContent } from './sealed-records.ts';
@@ -28,7 +28,7 @@ export function walkStates(
     if (!visit(notedId(), state)) break;
   }
   if (skipped.end()) return;
-  // Q94. Only the check of each record alone names the damaged one.
+  // The joint check has failed. Only a check of each record alone identifies the damaged one.
   walkStates(states, collection, after, () => true);
   throw malformed(`a document of collection ${JSON.stringify(collection)}`);
 }

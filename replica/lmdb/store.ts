@@ -51,7 +51,7 @@ export class Store {
     }
   }
 
-  /** X25. Whether the holder of the folder has replaced the file since this store began to open it. */
+  /** Whether the holder of the folder has replaced the file since this store began to open it. */
   get isReplaced(): boolean {
     return this.#openedInode !== undefined && this.#openedInode !== inodeIn(this.folder);
   }
@@ -96,7 +96,10 @@ export class Store {
     };
   }
 
-  /** X25. Call it in turn. Closing the other store then closes the former file, once no copy reads that. */
+  /**
+   * Replaces this store's file by the other's. Call it while no commit runs. Closing the other store then closes the
+   * former file, once no copy reads that.
+   */
   async takeFileOf(other: Store): Promise<void> {
     if (process.platform === 'win32') await this.#takeCopyOf(other);
     else {

@@ -1,4 +1,4 @@
-/** A table of a store. It outlasts the file that it was opened in (X25), but a range of it does not. */
+/** A table of a store. It outlasts the file that it was opened in, but a range of it does not. */
 import type { Database, RangeOptions, RootDatabase } from 'lmdb';
 
 export type Root = RootDatabase<Buffer, Buffer>;

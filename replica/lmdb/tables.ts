@@ -1,7 +1,7 @@
 /**
  * The tables of a data folder, on LMDB: documents, origins, removed documents and entries of the log, and one record
  * that says up to which position they are complete. The record exists only while they are. There are two places for a
- * table: one is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
+ * table: one is written beside the whole one, and replaces it in one transaction (P33).
  */
 
 import { StoreUnavailableError } from '../../common/errors.ts';
@@ -116,7 +116,7 @@ export class LmdbTables implements Tables {
   }
 
   /**
-   * P102. Begins a table with the documents, removals and indexes of another store's whole one, as bytes.
+   * Begins a table with the documents, removals and indexes of another store's whole one, as bytes.
    * @throws {StoreUnavailableError} @throws {MalformedBytesError} a record of an index is damaged
    */
   async beginWith(source: LmdbTables, signal: AbortSignal): Promise<DocumentTable> {
@@ -181,7 +181,7 @@ export class LmdbTables implements Tables {
     return this.#store.inTurn(async () => {
       if (table.use.isOver) return;
       if (table.use.isFresh) {
-        // X27. What is loaded may have bytes that this file had forgotten.
+        // A loaded state may bring back erased bytes, so this file must be rewritten again (X28).
         if (this.#meta.doesExist(forgottenKey)) await this.#store.commit([[this.#meta, forgottenKey, undefined]]);
         this.#forgotten = 0;
         await clear(tablesIn(place));

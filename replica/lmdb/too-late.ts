@@ -44,7 +44,7 @@ export class TooLateFile {
     }
   }
 
-  /** X24. Drops the operations on erased documents. No `add` may be under way. @throws {StoreUnavailableError} */
+  /** Drops the operations on erased documents. No `add` may be under way. @throws {StoreUnavailableError} */
   async forget(isErased: IsErased): Promise<void> {
     if (!existsSync(this.#path)) return;
     const next = `${this.#path}.new`;

@@ -1,6 +1,9 @@
 /**
- * Decides which offered transactions a log admits now. All adapters share these rules; Redis runs them in its append
- * script. docs/internals/protocol.md, P3, P4, P5 and P40.
+ * Decides which offered transactions a log admits now. All adapters share these rules, and Redis runs them in its
+ * append script.
+ * - A transaction whose number the log has is skipped, so an append can be repeated.
+ * - The append stops before a transaction whose predecessor or dependency is missing, unless it is overdue (P41).
+ * - Consecutive transactions of one origin share an entry.
  */
 import type { Origin } from '../crdt/version.ts';
 import type { OfferedTransaction } from './log.ts';
@@ -22,7 +25,7 @@ export function admit(transactions: readonly OfferedTransaction[], lastNumber: (
   let group: [OfferedTransaction, ...OfferedTransaction[]] | undefined;
   for (const transaction of transactions) {
     const { origin, number, numberBefore, isOverdue } = transaction;
-    // P3. The log already contains it, or has skipped it.
+    // The log already contains it, or has skipped it.
     if (number <= known(origin)) {
       group = undefined;
       continue;
@@ -41,7 +44,7 @@ export function admit(transactions: readonly OfferedTransaction[], lastNumber: (
   return { groups, numbers };
 }
 
-/** P4, P40. The numbers that its context names and the log lacks. */
+/** The numbers that its context names and the log lacks. */
 function missingOf(
   { origin, numberBefore, seen }: OfferedTransaction,
   known: (origin: Origin) => number,

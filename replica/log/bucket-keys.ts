@@ -1,4 +1,4 @@
-/** N5. The keys of a namespace in its bucket. */
+/** The keys of a namespace in its bucket. */
 import type { LogId } from '../crdt/version.ts';
 import { copiesFolder } from './bucket.ts';
 import type { TableRow } from './chunk-table.ts';

@@ -1,5 +1,5 @@
 /**
- * The port for a bucket that holds a site's snapshots. docs/internals/snapshots-in-a-bucket.md.
+ * The port for a bucket that holds a site's snapshots.
  *
  * Keys are relative to the bucket's prefix. A read or a listing sees each put and delete that has settled before it
  * began. Every method settles within a deadline, and throws BucketUnavailableError if the bucket does not answer or
@@ -41,5 +41,5 @@ export function bucketOfNamespace(bucket: Bucket, namespace: string): Bucket {
   };
 }
 
-/** N5. Has the copies of a namespace's manifests. */
+/** The folder with the copies of a namespace's manifests. */
 export const copiesFolder = 'manifests/';

@@ -1,5 +1,5 @@
 /**
- * P27. A site of format 1 has no ranges in its snapshots: it assigns documents to chunks by a hash modulo the number of
+ * A site of format 1 has no ranges in its snapshots: it assigns documents to chunks by a hash modulo the number of
  * chunks. The hash is FNV-1a (32 bits) over the UTF-16 code units of the collection, a zero, and the id. Each unit
  * counts as two bytes, the lower one first.
  * Source: Fowler, Noll, Vo, http://www.isthe.com/chongo/tech/comp/fnv/

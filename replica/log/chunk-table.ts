@@ -1,4 +1,4 @@
-/** N2. The table of a generation in a bucket: its chunks in their order, of which earlier generations wrote most. */
+/** The list of the chunks of a snapshot in a bucket, in their order. Earlier snapshots have uploaded most of them. */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { StringTable } from '../codec/strings.ts';
@@ -13,7 +13,7 @@ const what = 'the table of a snapshot';
 /** What the next writer has to know of a chunk to name it again. */
 export type ChunkContent =
   | { readonly kind: 'range'; readonly end: DocumentKey | 'REST'; readonly isSmall: boolean }
-  /** Equal tags stand for equal blocks of idempotency keys, or of marks (P100). */
+  /** Equal tags stand for equal blocks of idempotency keys, or of chain hashes (P100). */
   | { readonly kind: 'keys'; readonly tag: string }
   /** The count of its last event, by the birth of each sink. */
   | { readonly kind: 'events'; readonly counts: ReadonlyMap<string, number> }

@@ -1,8 +1,7 @@
 /**
- * A chunk of a snapshot as it is stored: a sealed record. Its fields are the log, position and mark at which it was
- * written, its generation, and its index. Its body is the length of the documents (4 bytes, big-endian), the documents
- * (docs/internals/codec.md, section "Chunks"), and the rest: where its range ends, removed documents, idempotency keys.
- * docs/internals/protocol.md, P26 and P27.
+ * A chunk of a snapshot as it is stored: a sealed record. Its fields are the head at which it was written, its
+ * snapshot, and its index. Its body has the documents, and then the rest: where its range ends, removed documents, and
+ * idempotency keys. See docs/internals/formats.md, "Snapshots".
  */
 
 import { MalformedBytesError } from '../../common/errors.ts';
@@ -30,7 +29,7 @@ const lengthBytes = 4;
 const marksTag = 1;
 
 /**
- * P27. The end of a chunk's range: its last key, or 'REST' if it has all keys after the previous chunk. 'NO_RANGE' in a
+ * The end of a chunk's range: its last key, or 'REST' if it has all keys after the previous chunk. 'NO_RANGE' in a
  * generation whose chunks all have the same label, and in a site of format 1 (chunk-format-1.ts).
  */
 export type ChunkEnd = DocumentKey | 'REST' | 'NO_RANGE';
@@ -45,7 +44,7 @@ export interface Chunk {
   readonly removed: readonly RemovedDocument[];
   /** P88. Its share of the idempotency keys at the beginning of its generation. */
   readonly keys: readonly StoredKeyBlock[];
-  /** P100. Its share of the stored marks. */
+  /** Its share of the stored chain hashes (P100). */
   readonly marks?: readonly MarkBlock[];
 }
 

@@ -1,8 +1,8 @@
 /**
- * A log entry as bytes: the log stores them, and the channel `deltas` carries them. docs/internals/protocol.md, P1 and
- * P2. An entry is a sealed record. Its fields are the log, last position, mark before, origin, first number, last
- * number, and the count of transactions, so that a Redis script can write and read them. Its body holds the deltas,
- * which the log never decodes.
+ * A log entry as bytes: the log stores them, and the channel `deltas` carries them. An entry is a sealed record (P2).
+ * Its fields are the log, last position, chain hash before, origin, first number, last number, and the count of
+ * transactions, so that a Redis script can write and read them. Its body holds the deltas, which the log never decodes.
+ * See docs/internals/formats.md, "Log entries".
  */
 
 import { MalformedBytesError } from '../../common/errors.ts';
@@ -17,10 +17,10 @@ import { parseNumber, type Sealed, seal, sha1, splitSealed } from './sealed.ts';
 
 const entryFormat = 2;
 
-/** P1. The chain hash before position 1. */
+/** The chain hash before position 1. */
 export const markAtStart = (log: LogId): Mark => sha1(log);
 
-/** P1. The chain hash of an entry with these numbers of an origin, after the chain hash `before`. */
+/** The chain hash of an entry with these numbers of an origin, after the chain hash `before`. */
 export const markOf = (before: Mark, origin: Origin, firstNumber: number, lastNumber: number): Mark =>
   sha1(`${before}\n${origin}\n${firstNumber}\n${lastNumber}`);
 
@@ -85,7 +85,10 @@ export function encodeEntry(entry: LogEntry): Buffer {
 /** The fields that an entry's mark is computed from, and its position. */
 export type EntryPlace = Pick<LogEntry, 'log' | 'last' | 'before' | 'origin' | 'firstNumber' | 'lastNumber'>;
 
-/** P2. @throws {MalformedBytesError} @throws {UnknownFormatError} */
+/**
+ * Decodes an entry, and verifies its checksum (P2).
+ * @throws {MalformedBytesError} @throws {UnknownFormatError}
+ */
 export function decodeEntry(bytes: Uint8Array): LogEntry {
   return checkedEntry(splitEntry(bytes));
 }

@@ -1,4 +1,4 @@
-/** The checks that every adapter of the log makes on its stored entries. docs/internals/protocol.md, P2 and P8. */
+/** The checks that every adapter of the log makes on its stored entries (P2). */
 import { LogReplacedError, MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 import type { Head, LogId, Position } from '../crdt/version.ts';
 import { decodeEntry } from './entry.ts';
@@ -11,7 +11,7 @@ export interface StoredEntry {
 }
 
 /**
- * P8. Decodes the stored entries after a position, up to the first one that does not decode or does not follow.
+ * Decodes the stored entries after a position, up to the first one that does not decode or does not follow.
  * @param head the log's head at the same moment
  * @throws {LogReplacedError} the stored entries do not continue from `after`, or end before it
  * @throws {MalformedBytesError} @throws {UnknownFormatError} the first entry does not decode

@@ -18,8 +18,8 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteO
 export const newLogId = (random: Random): LogId => hex(random(16));
 
 /**
- * P43. The id of a log that grew from others: 32 hex digits and a suffix. Because of the suffix, nobody takes it for a
- * log that began empty, even if its manifest is lost.
+ * The id of a log that began with a replica's state: 32 hex digits and a suffix. Because of the suffix, nobody takes it
+ * for a log that began empty, even if its manifest is lost.
  */
 export const newGrownLogId = (random: Random): LogId => `${newLogId(random)}${grown}`;
 export const isGrown = (log: LogId): boolean => log.endsWith(grown);

@@ -50,7 +50,7 @@ export interface Eviction {
   readonly lastWriter: LastWriter;
 }
 
-/** C7. Remembers on the disk the highest format that the site had. */
+/** Remembers on the disk the highest format that the site had. */
 export interface KeptFormat {
   readonly siteFormat: number;
   /** Does nothing if a higher one is noted. */
@@ -76,7 +76,7 @@ export interface Journal extends Partial<KeptFormat> {
   /** Writes late transactions to a file for people, and removes them from the journal. */
   setAside(transactions: readonly JournaledTransaction[]): Promise<void>;
 
-  /** Removes the clean mark from the disk, and returns it, unless it came here with a copy of the disk (P98). */
+  /** Removes the clean mark from the disk, and returns it, unless it came here with a copy of the disk. */
   takeCleanMark(): Promise<CleanMark | undefined>;
   leaveCleanMark(mark: CleanMark): Promise<void>;
 
@@ -86,7 +86,7 @@ export interface Journal extends Partial<KeptFormat> {
 
   close(): Promise<void>;
 
-  /** X24. Drops the values of erased documents from what was set aside. */
+  /** Drops the values of erased documents from the transactions that were saved because they came too late. */
   forget?(isErased: IsErased): Promise<void>;
 }
 

@@ -25,7 +25,7 @@ export interface OfferedTransaction extends NumberedTransaction {
 
 /** Transactions for a log, oldest first. Those of one origin are in the order of their numbers. */
 export interface Batch {
-  /** P82. The site's format in which the frames are written. */
+  /** The site's format in which the frames are written. */
   readonly format: number;
   /** The part that all frames share. */
   readonly shared: Uint8Array;
@@ -70,12 +70,15 @@ export interface OriginClaim {
 
 export interface Log {
   readonly storage: 'EMBEDDED' | 'REDIS';
-  /** V50. True for an embedded log that is older than this process: it may come from a backup, and nobody heals it. */
+  /**
+   * True for an embedded log that is older than this process. It may come from a backup, and no other replica can bring
+   * lost entries back.
+   */
   readonly mayBeRestored?: boolean;
   /** A line for the operator that says why the site cannot be reached; undefined while it can. */
   readonly problem: string | undefined;
 
-  /** P82. The site's format, as of the last answer of `head`, `read` or `append`. Before that, the first format. */
+  /** The site's format, as of the last answer of `head`, `read` or `append`. Before that, the first format. */
   readonly format: number;
 
   /** The present end of the log; undefined if there is no log. @throws {LogUnavailableError} */
@@ -85,7 +88,7 @@ export interface Log {
    * Creates a log with this id if there is none, and returns the head of the present log. The same step deletes the
    * origins and the manifest of an earlier log.
    * @param keepMilliseconds how long a new log is not trimmed (Snapshots.trim); 0 by default
-   * @param format P82. The format of the site that begins with a new log; `baseFormat` by default
+   * @param format the format of the site that begins with a new log; `baseFormat` by default
    * @throws {LogUnavailableError}
    */
   create(log: LogId, keepMilliseconds?: number, format?: number): Promise<Head>;
@@ -102,7 +105,7 @@ export interface Log {
    * @returns the new entries, in order. They do not contain skipped transactions: read the log for those
    * @throws {LogReplacedError} nothing was appended
    * @throws {LogUnavailableError} if `refused` is true, nothing was appended; otherwise the outcome is unknown, so
-   * append again. P82: the log refuses a batch that is not in the site's format, which `format` then tells
+   * append again. The log refuses a batch that is not in the site's format, which `format` then tells
    */
   append(batch: Batch, seen: Head, secret: string): Promise<readonly LogEntry[]>;
 
@@ -141,7 +144,7 @@ export interface Log {
 
   close(): Promise<void>;
 
-  /** X26. A log without snapshots drops the entries up to that of a position, if its tables have them. */
+  /** Only in an embedded log: drops the entries up to that of a position, if the checkpoint has their effects. */
   trim?(position: Position): Promise<void>;
 }
 
@@ -154,7 +157,7 @@ export interface RemovedDocument {
   readonly time: Time;
 }
 
-/** An embedded site whose data folder is opened beside a Redis, until it has moved. docs/internals/protocol.md, P80. */
+/** An embedded site whose data folder is opened beside a Redis, until it has moved. */
 export interface EmbeddedSite {
   readonly log: Log;
   /** It was restored from the backup of a site in Redis, whose log has the same id and another history since. */

@@ -1,7 +1,6 @@
 /**
  * The manifest as bytes: a sealed record. Its fields are the newest generation's name, the log, position and mark at
  * its beginning, and its number of chunks, so that scripts and people can read them. The rest is JSON.
- * docs/internals/protocol.md, P20.
  */
 
 import { MalformedBytesError } from '../../common/errors.ts';

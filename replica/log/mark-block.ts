@@ -1,4 +1,7 @@
-/** P100. The marks of some positions, as tables and chunks store them: each mark, and how often it repeats. */
+/**
+ * The shortened chain hashes of some positions, as tables and chunks store them: each hash, and how often it repeats
+ * (P100).
+ */
 
 export interface MarkBlock {
   readonly number: number;

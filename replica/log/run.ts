@@ -1,8 +1,8 @@
 /**
- * A run: consecutive entries of one log in one record, for a replica's own disk. docs/internals/protocol.md, P33. A run
- * is a sealed record. Its fields are the log, the position and mark before the first entry, the number of entries, and
- * the length of their lines in bytes. Its body has a line for each entry (origin, first number, last number, count of
- * transactions, length of its body), then the bodies. So an entry takes only a line, and no checksum or key of its own.
+ * A run: consecutive entries of one log in one record, for a replica's own disk (P33). A run is a sealed record. Its
+ * fields are the log, the position and mark before the first entry, the number of entries, and the length of their
+ * lines in bytes. Its body has a line for each entry (origin, first number, last number, count of transactions, length
+ * of its body), then the bodies. So an entry takes only a line, and no checksum or key of its own.
  */
 import { MalformedBytesError } from '../../common/errors.ts';
 import { sharedName } from '../codec/shared-names.ts';

@@ -1,6 +1,6 @@
 /**
  * The port for a site's snapshots: all documents, stored beside the log so that the log can be trimmed. Every adapter
- * passes its contract suite, replica/contracts/snapshots.ts. docs/internals/protocol.md, section "Snapshots".
+ * passes its contract suite, replica/contracts/snapshots.ts. See docs/internals/formats.md, "Snapshots".
  *
  * A generation is one snapshot: chunks under a random name. The manifest names the newest complete generation, and the
  * one before it. A generation is *listed* from before its first chunk is written until its last chunk is deleted, so no
@@ -30,7 +30,7 @@ export interface Generation {
   readonly origins: ReadonlyMap<Origin, number>;
   /** The numbers that the log skipped, as of `begin`; absent if none are known. */
   readonly skipped?: readonly SkippedNumbers[];
-  /** N1. Absent if this port has the chunks. */
+  /** Set if the chunks are in a bucket, and not behind this port. */
   readonly bucket?: InBucket;
 }
 
@@ -99,29 +99,29 @@ export type LeaseKind = 'snapshot' | 'heal';
 
 export interface Snapshots {
   /**
-   * P20. The present manifest; undefined if there is none.
+   * The present manifest; undefined if there is none.
    * @throws {MalformedBytesError} @throws {UnknownFormatError} it does not decode
    */
   manifest(): Promise<Manifest | undefined>;
 
   /**
-   * P21. Lists a generation before it is written, and again before it gets more chunks than are listed. Atomic; does
+   * Lists a generation before it is written, and again before it gets more chunks than are listed. Atomic; does
    * nothing unless the lease `snapshot` has this token.
    * @returns the other generations that are listed; undefined if the lease does not have this token
    */
   list(generation: ListedGeneration, lease: string): Promise<readonly ListedGeneration[] | undefined>;
 
-  /** P22. Writes or replaces a chunk, which expires after `keepMilliseconds` unless it is made permanent. */
+  /** Writes or replaces a chunk, which expires after `keepMilliseconds` unless it is made permanent. */
   putChunk(generation: GenerationName, index: number, bytes: Uint8Array, keepMilliseconds: number): Promise<void>;
 
   /**
-   * P22. Stops the expiry of a generation's chunks. Can be repeated: after an error, any of them may still expire.
+   * Stops the expiry of a generation's chunks. Can be repeated: after an error, any of them may still expire.
    * @returns false if a chunk is missing
    */
   makePermanent(generation: ListedGeneration): Promise<boolean>;
 
   /**
-   * P20. Replaces the manifest. Atomic; does nothing unless the lease `snapshot` has this token and the sender's head
+   * Replaces the manifest. Atomic; does nothing unless the lease `snapshot` has this token and the sender's head
    * is in the log's history (P6, as for an append).
    * @param seen the sender's head, at or after the generation's beginning
    * @returns false if the lease does not have this token
@@ -130,17 +130,17 @@ export interface Snapshots {
   name(manifest: Manifest, seen: Head, lease: string): Promise<boolean>;
 
   /**
-   * P24. Removes all entries that end at or before a position; the log's head stays. Atomic; does nothing unless this
-   * is the manifest's newest generation and the sender's head is in the log's history (P6). P25. Removes nothing while
+   * Removes all entries that end at or before a position; the log's head stays. Atomic; does nothing unless this
+   * is the manifest's newest generation and the sender's head is in the log's history (P6). Removes nothing while
    * a log that was made on an empty site is kept (Log.create).
-   * @param isTooLong N9. Trims a log that is kept, too; an adapter may ignore it
+   * @param isTooLong trims a log that is kept, too; an adapter may ignore it
    * @returns false if nothing was removed, because the log is kept or another generation was named
    * @throws {LogReplacedError} the sender's head is not in the log's history
    */
   trim(upTo: Position, generation: GenerationName, seen: Head, isTooLong?: boolean): Promise<boolean>;
 
   /**
-   * P23. Deletes all chunks of a generation, and then its place in the list. Can be repeated. Only call it if no
+   * Deletes all chunks of a generation, and then its place in the list. Can be repeated. Only call it if no
    * manifest names the generation or ever will: it was listed before the caller's own, and the caller's own has been
    * named.
    */
@@ -149,7 +149,7 @@ export interface Snapshots {
   /** A chunk's bytes, unchecked; undefined if the chunk is missing. */
   readChunk(generation: GenerationName, index: number): Promise<Uint8Array | undefined>;
 
-  /** P19. Takes a free lease with a random token, for a time. @returns false if it is not free */
+  /** Takes a free lease with a random token, for a time. @returns false if it is not free */
   takeLease(kind: LeaseKind, token: string, milliseconds: number): Promise<boolean>;
   /**
    * Extends a lease: it ends `milliseconds` from now. Never takes a free one.
@@ -160,7 +160,7 @@ export interface Snapshots {
   releaseLease(kind: LeaseKind, token: string): Promise<void>;
 
   /**
-   * P46. Writes or replaces entries of a log that has not begun. They expire after `keepMilliseconds` unless the log
+   * Writes or replaces entries of a log that has not begun. They expire after `keepMilliseconds` unless the log
    * begins.
    */
   prepareLog(entries: readonly LogEntry[], keepMilliseconds: number): Promise<void>;

@@ -1,4 +1,4 @@
-/** D43. The logged writes that may have cleared a value which `migrate` had moved. docs/internals/migrations.md */
+/** D43. The logged writes that may have cleared a value which `migrate` had moved. */
 import type { DocumentName, DotName, WireOperation } from '../crdt/delta.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
 import type { Stamp } from '../crdt/stamp.ts';
@@ -11,7 +11,9 @@ export interface Remover {
   readonly context: Context;
 }
 
-/** D49. A new value in a vacated field. */
+/**
+ * A new value in a field out of which `migrate` has moved values. Its writer may have meant to replace the moved value.
+ */
 export interface Replacement extends Pick<Finding, 'arrived'> {
   readonly path: Path;
   /** The dots of the moved entries that its writer had seen. An increment replaces nothing, and has no list. */
@@ -35,11 +37,11 @@ export function mergedReplacements(replacements: readonly Replacement[]): readon
 /** What an operation has found at its keypath. */
 export interface Finding {
   readonly wasLive: boolean;
-  /** D50. The map itself has not moved unseen, but a member may have. */
+  /** True if the writer cannot have missed a move of the map itself, but only of its members. */
   readonly isOnlyForMembers: boolean;
-  /** D33. The dots of the client's own values that may have moved at their arrival. */
+  /** The dots of the client's own values that `migrate` may have moved within their writes. */
   readonly arrived: readonly DotName[];
-  /** D49. Set if the keypath had a replacement: what that had seen. */
+  /** Set if the keypath had a `Replacement`: the moved entries whose sources that write had seen. */
   readonly replaced?: readonly DotName[] | undefined;
 }
 
@@ -54,7 +56,7 @@ export interface LateRemoval extends DocumentName, Remover {
   readonly lastWrite: Knowledge;
 }
 
-/** D44. A late removal that this replica has not completed. */
+/** A late removal that this replica has not completed. */
 export interface PendingRemoval {
   readonly collection: string;
   /** Undefined if there was no room for it. */

@@ -1,4 +1,4 @@
-/** D43, D48, D49. Tells the operations of a logged write that may have missed a moved value. */
+/** D43. Tells the operations of a logged write that may have missed a moved value. */
 import { migrationLimits } from '../../common/limits/migrations.ts';
 import { hasBackfills, isMoved } from '../crdt/backfill.ts';
 import type { DocumentOperations, DotName, WireOperation } from '../crdt/delta.ts';
@@ -28,7 +28,7 @@ export interface LoggedWrite extends Remover {
   readonly touched: DocumentOperations;
   /** The document as the write has found it. */
   readonly state: DocumentState;
-  /** D49. The late replacements that the document has got. */
+  /** The document's new values in fields whose previous value may have moved. */
   readonly replacements: readonly Replacement[];
   readonly arrivals: readonly Arrival[];
   isVacated(key: string): boolean;
@@ -45,7 +45,10 @@ const mayDrop = ({ path, observed }: WireOperation): boolean => path.length > 0 
 export const mayHaveMissed = (operation: WireOperation): boolean =>
   (isClearing(operation) || isBlanking(operation)) && mayDrop(operation);
 
-/** D40. A discard counts in a former spelling, even if its writer had seen the new spelling. */
+/**
+ * Whether an operation may discard a member of a set. It then also applies to the member's migrated form, even if its
+ * writer had seen that form.
+ */
 const mayBeDiscard = ({ kind, path }: WireOperation): boolean => kind === 'remove' && path.length > 1;
 
 const mayReplace = (operation: WireOperation): boolean =>
@@ -81,7 +84,7 @@ export class MissedClearings {
     return { missed, findings, written, lastWrite: this.#lastWrite };
   }
 
-  /** D49. The write's new values in the places of values that may have moved. */
+  /** The write's new values in the places of values that may have moved. */
   replacements(after: DocumentState): readonly Replacement[] {
     const { touched } = this.#write;
     const isReplacing = (operation: WireOperation) =>
@@ -91,7 +94,7 @@ export class MissedClearings {
       this.#isVacated(operation) &&
       this.#mayReplaceMoved(operation) &&
       hasValue(after, operation.path);
-    // D44. Past this limit, a note names only its document.
+    // Past this limit, the note of a late removal names only its document.
     const replacing = this.#open(touched.operations.filter(isReplacing)).slice(0, migrationLimits.migrateTrials + 1);
     return replacing.map((operation) => {
       const { kind, path } = operation;
@@ -101,14 +104,14 @@ export class MissedClearings {
     });
   }
 
-  /** D50. A map that is still there may stay for good, so only its members get replacements. */
+  /** A map that is still there may stay for good, so only its members get replacements. */
   #mayReplaceMoved(operation: WireOperation): boolean {
     const node = nodeAt(this.#write.state.root, operation.path);
     if (!isLive(node)) return true;
     return (!node?.map || mayBeSet(node.map)) && this.#mayHaveSeenMore(operation);
   }
 
-  /** D50. The clearing of a map also clears the replacements among its members. */
+  /** The clearing of a map also clears the replacements among its members. */
   #ofReplacedMembers(clearings: readonly WireOperation[]): readonly WireOperation[] {
     return this.#write.replacements.flatMap(({ path }) => {
       const above = clearings.find((clearing) => clearing.path.length < path.length && isWithin(path, clearing.path));
@@ -116,7 +119,10 @@ export class MissedClearings {
     });
   }
 
-  /** D50. A replica learns of an arrival from its log, so the next write of a queue may come too early for a hint. */
+  /**
+   * A replica learns from its log that a member was moved within its write. So the next write in a client's queue may
+   * have come too early to get a hint.
+   */
   #ofStagedArrivals(clearings: readonly WireOperation[]): readonly WireOperation[] {
     const { arrivals, state, writer, context } = this.#write;
     return arrivals.flatMap((arrival) => {
@@ -154,7 +160,7 @@ export class MissedClearings {
     return (mayBeUninformed || mayBeDiscard(operation)) && this.#movedStamps().length > 0;
   }
 
-  /** D48. Whether the writer may have had entries that a live node has lost. */
+  /** Whether the writer may have had entries that a live node has lost. */
   #mayHaveSeenMore(operation: WireOperation): boolean {
     const write = this.#write;
     const { root } = write.state;
@@ -163,12 +169,12 @@ export class MissedClearings {
     const dots = distinctDots(stamps);
     const isOwn = ({ origin, number }: DotName) => origin === write.writer.origin && number === write.writer.number;
     if (observed) return observed.some((dot) => !isAmong(dots, dot) && !isOwn(dot));
-    // D49. The first write of a register or a counter has told what it had seen.
+    // The first write of a register or a counter has told what it had seen.
     if (!nodeAt(root, path)?.map && stamps.some((stamp) => write.writer.covers(stamp))) return false;
     return stamps.every((stamp) => knowledgeOf(write, stamp) !== 'seen');
   }
 
-  /** D50. The members of a map often share a dot, so the dots do not tell whether a member has left. */
+  /** The members of a map often share a dot, so the dots do not tell whether a member has left. */
   #mayMissMember(operation: WireOperation): boolean {
     if (this.#lastWrite === 'seen' || !nodeAt(this.#write.state.root, operation.path)?.map) return false;
     return this.#movedStamps().some((stamp) => hadSeen(this.#write, operation, stamp));

@@ -1,4 +1,4 @@
-/** D48. Tells by its operations that a write has moved values. docs/internals/migrations.md */
+/** Recognizes by its operations that `migrate` has moved values within a write. */
 import { hasBackfills } from '../crdt/backfill.ts';
 import type { Delta, DocumentOperations, WireOperation } from '../crdt/delta.ts';
 import type { Arrival } from '../crdt/sight.ts';
@@ -11,7 +11,7 @@ export const isValue = (operation: WireOperation): boolean => !isClearing(operat
 
 const noKeys: ReadonlySet<string> = new Set();
 
-/** D33. The keypaths at which a write clears its own values: its function has moved these. */
+/** The keypaths at which a write clears its own values: its function has moved these. */
 function pathsMovedAtArrival(operations: readonly WireOperation[]): readonly Path[] {
   const written = new Set<string>();
   const paths: Path[] = [];
@@ -23,7 +23,10 @@ function pathsMovedAtArrival(operations: readonly WireOperation[]): readonly Pat
   return paths;
 }
 
-/** D50. A member that moves at its arrival leaves no trace in its map, and only its own client has seen it. */
+/**
+ * The members that `migrate` has moved within this write. They leave no trace in their map, and only their own client
+ * has seen them.
+ */
 export function arrivalsIn({ origin, number, earlier }: Delta, { operations }: DocumentOperations): readonly Arrival[] {
   if (earlier?.client === undefined) return [];
   if (!operations.some((operation) => operation.path.length > 1 && isClearing(operation))) return [];
@@ -50,7 +53,7 @@ function sourceKeysOf(operation: WireOperation): readonly string[] {
   if (backfill === undefined) return kind === 'remove' && path.length === 1 ? path : [];
   if (backfill.kind !== 'move' && backfill.kind !== 'add') return [];
   const source = backfill.source.path;
-  // D40. Clients go on using a set whose members are respelled.
+  // A set whose members are only converted in place stays in use, so its field is not vacated.
   const isRespelled = source[0] === path[0] && operation.kind === 'assign' && operation.value === true;
   return isRespelled || overlaps(source, path) ? [] : source.slice(0, 1);
 }

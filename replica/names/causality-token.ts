@@ -1,6 +1,6 @@
 /**
- * Causality tokens: the version that a response shows, as text that is opaque to clients. docs/internals/protocol.md,
- * section "Tokens".
+ * Causality tokens: the version that a response shows, as text that is opaque to clients. See
+ * docs/internals/formats.md, "Tokens".
  */
 
 import { BadUserInputError } from '../../common/errors.ts';
@@ -32,7 +32,7 @@ export interface SpokePart {
   readonly atHub: TokenVersion;
 }
 
-/** The progress of a client that keeps a copy. docs/internals/live-queries.md, L51. */
+/** How far a client has got in the pages of `changes`. */
 export interface CopyProgress {
   /** Undefined: the client has everything that the token shows. */
   readonly place: { readonly position: Position; readonly id: string } | undefined;

@@ -12,6 +12,9 @@ export const hashedId = (text: string): string => sha1(text).slice(0, idDigits);
 export const requestIdOf = ({ key, fingerprint }: { readonly key: string; readonly fingerprint: string }): string =>
   hashedId(`${key} ${fingerprint}`);
 
-/** O4. After healing, another transaction of the same request may count in place of this one. */
+/**
+ * An event's id comes from the idempotency key if there is one, because after healing, another transaction of the same
+ * request may take effect in place of this one.
+ */
 export const eventIdOf = (write: Omit<ObservedWrite, 'time'>): string =>
   write.idempotency ? requestIdOf(write.idempotency) : hashedId(nameOf(write));

@@ -1,4 +1,4 @@
-/** S2. The names of spokes, and of their origins. */
+/** The names of spokes, and of their origins. */
 import type { DotName } from '../crdt/delta.ts';
 import type { Context, Origin } from '../crdt/version.ts';
 import { noOthers } from '../crdt/version.ts';
@@ -24,7 +24,7 @@ export function spokeOf(origin: Origin): string | undefined {
   return origin.startsWith(infix, dot) ? origin.slice(0, dot) : undefined;
 }
 
-/** S4. Names no position in any log, so it means the same in all of them, and healing never cuts it. */
+/** A causal context without a position. It means the same in every log, so it never needs a translation. */
 export const contextAfter = (numberBefore: number): Context => ({
   log: '-',
   position: 0,
@@ -32,5 +32,5 @@ export const contextAfter = (numberBefore: number): Context => ({
   others: noOthers,
 });
 
-/** S7. Of the document that keeps a refused write. */
+/** The id of the document in which the hub keeps a refused write (S7). */
 export const refusalId = ({ origin, number }: DotName): string => `${origin}:${number}`;

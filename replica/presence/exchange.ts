@@ -1,8 +1,12 @@
 /**
- * The exchange of members with the other replicas of a site.
- * E2. Changes are merged into at most 20 numbered messages a second for each replica. Heartbeats show that the last one
- *     was lost. The members of a replica go when it says goodbye, or is silent for logLimits.silentHeartbeats.
- * E10. The first event of a room waits for the members of the other replicas, but only briefly.
+ * The exchange of presence with the other replicas of a site. Only the replica that has a member's connection changes
+ * that member, so nothing has to be merged.
+ * - Changes go out in at most 20 numbered messages a second for each replica. Heartbeats reveal that the last was lost.
+ * - A replica's members are removed when it says goodbye, or is silent for logLimits.silentHeartbeats.
+ * - The first event of a room waits for the members of the other replicas, but only briefly.
+ *
+ * With one channel for all, each replica would parse every move in the site. With one for each room, changes could not
+ * be batched. With expiring keys, each move would be a write to the Redis that holds the log.
  */
 import { isUndecodable } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';

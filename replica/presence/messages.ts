@@ -1,4 +1,4 @@
-/** The messages of presence between replicas, as JSON. docs/internals/presence.md, "Messages". */
+/** The messages of presence between replicas, as JSON. See docs/internals/formats.md, "Presence messages". */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';
 import { documentLimits } from '../../common/limits/documents.ts';

@@ -1,9 +1,9 @@
 /**
  * What this replica exchanges with one other replica.
- * E8. Each tells the other which rooms it reads, and gets the other's own members of only these rooms: first all of
- *     them, then their changes.
- * E9. Changes apply only in their order. After a gap the receiver asks, and the sender starts over: it names all rooms
- *     that it reads, and sends each room whole. Members stay as they are until then, so a gap makes nobody leave.
+ * - Each tells the other which rooms it reads, and gets the other's own members of only these rooms: first all of them,
+ *   then their changes.
+ * - Changes apply only in their order. After a gap the receiver asks, and the sender starts over: it names all rooms
+ *   that it reads, and sends each room whole. Members stay as they are until then, so a gap makes nobody leave.
  */
 
 import { presenceLimits } from '../../common/limits/presence.ts';

@@ -1,7 +1,9 @@
 /**
- * One room as this replica knows it: its members, and the events for its readers.
- * E4. Changes are merged into events, one object for all readers. After an event the room pauses: longer if it is
- *     crowded, and the longer the more time its readers took. So it gets fewer events instead of more of the server.
+ * The presence of one document, a room, as this replica knows it: its members, and the events for its readers.
+ *
+ * Changes are merged into events, one object for all readers. After an event the room pauses: longer if it is crowded,
+ * and the longer the more time its readers took. So a busy room sends fewer events, instead of taking more of the
+ * server's time.
  */
 import { presenceLimits } from '../../common/limits/presence.ts';
 import type { Timers } from '../environment/timers.ts';

@@ -1,4 +1,4 @@
-/** E1. The value of a member: small JSON, kept as text. */
+/** The value of a member: small JSON. It is kept as text, because parsed JSON can take many times more memory. */
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
 import { presenceLimits } from '../../common/limits/presence.ts';
 import { jsonFromValue, valueFromJson } from '../values/json.ts';

@@ -1,7 +1,7 @@
 /**
- * A visitor: one connection, as a member of rooms.
- * E1. It has one value in each of its rooms, which goes when the connection ends.
- * E5. The server makes its key, of random bytes, and takes its subject from its token.
+ * A visitor: one connection, as a member of rooms. It has one value in each of its rooms, which is removed when the
+ * connection ends. The server makes its key from random bytes, and takes its subject from its token, so no client can
+ * pose as another.
  */
 import { PresenceFullError, RateLimitedError } from '../../common/errors.ts';
 import { presenceLimits } from '../../common/limits/presence.ts';

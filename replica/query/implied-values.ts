@@ -1,4 +1,4 @@
-/** D14. Turns states into the documents that readers, rules and indexes get. docs/internals/defaults.md */
+/** D14. Turns states into the documents that readers, rules and indexes get. */
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { cachedWithImplied, type ImpliedField } from '../crdt/implied.ts';
@@ -6,7 +6,7 @@ import type { StoredDocument } from './stored-document.ts';
 
 type Keys = readonly string[];
 
-/** Q70. What a partial document is made of. */
+/** What to decode and to add for a partial document, which has only the fields that a query reads. */
 export interface Part {
   /** The top-level keys to decode. */
   readonly keys: Keys;

@@ -1,5 +1,5 @@
 /**
- * D21. Filters, indexes, searches and groups read a set at a computed keypath, where it is the sorted list of its
+ * Filters, indexes, searches and groups read a set at a computed keypath, where it is the sorted list of its
  * members. So they treat it as they treat a list, and a list that is stored in its place as a set.
  */
 import { listAt, valueAt } from '../crdt/document.ts';

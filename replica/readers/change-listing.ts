@@ -1,7 +1,7 @@
 /**
- * Finds the documents of which a reader gets a change, in the order of their places.
- * L54. It walks the order of touches, or searches the reader's documents by the indexes of the filter and the rule,
- *      whichever reads fewer documents. Both ways list the same. A search does not need the order to be built.
+ * Finds the changed documents for a page of `changes`, in the order of their last writes. It walks the index of that
+ * order, or searches the user's documents by the indexes of the filter and the rule, whichever reads fewer documents.
+ * Both ways list the same. A search also works while the index of last writes is being built.
  */
 
 import { liveLimits } from '../../common/limits/live-queries.ts';

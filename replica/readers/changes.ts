@@ -1,11 +1,12 @@
 /**
  * The changes of a collection since a token, document by document, for clients that keep a copy.
- * L51. Pages follow the order of the last touch (L50), and the token of a page names the place where the page ends. A
- *      document that is touched later moves behind that place, so a later page has it again. A client may ask for pages
- *      at any time, of any replica.
- * L52. The last page adds journaled writes, and evictions since the token: the order of the log has neither.
- * L53. If the replica does not know what the client saw, or which documents were removed since, it sends the whole
- *      collection.
+ *
+ * Pages are ordered by each document's last write, and a page's token has the place where the page ends. A document
+ * that is written later moves behind that place, so a later page has it again. A client may therefore ask for pages at
+ * any time, at any replica. The last page adds journaled writes and evictions, which have no log position.
+ *
+ * If the replica does not know what the client saw, or which documents were removed since, it sends the whole
+ * collection.
  */
 
 import { liveLimits } from '../../common/limits/live-queries.ts';
@@ -43,7 +44,10 @@ interface Filling {
   /** Undefined if the copy begins with this page. */
   readonly token: Token | undefined;
   readonly page: PageOfChanges;
-  /** Q43. All rounds must have the same; undefined before the first round of a new copy. */
+  /**
+   * The digest of the visibility changes that have no log position. It must be equal in all rounds, and is undefined
+   * before the first round of a new copy.
+   */
   unlogged: { readonly digest: string | undefined } | undefined;
 }
 
@@ -96,7 +100,8 @@ export class Changes {
     const { token } = this.#state;
     if (this.#copyToken.of !== token) {
       const { journaled, evicted } = decodeToken(token, 'token');
-      // Q43. Only a page says what unlogged changes did behind references.
+      // With journaled writes or evictions, only a real page can say how they have changed visibility through
+      // references.
       this.#copyToken = { of: token, token: journaled.size > 0 || evicted ? token : this.#lastToken() };
     }
     return this.#copyToken.token;
@@ -118,7 +123,7 @@ export class Changes {
     };
   }
 
-  /** Whether it is known what has changed since a token (L53). */
+  /** Whether it is known what has changed since a token. */
   reachBackTo(token: Token): boolean {
     this.#watch();
     return this.#from(token) !== undefined;
@@ -145,7 +150,10 @@ export class Changes {
     }
   }
 
-  /** L54. Later syncs are cheaper with the order. It is built after the last page, so as not to slow the pages down. */
+  /**
+   * Builds the index of last writes, which makes later syncs cheaper. That begins after the last page, so as not to
+   * slow the pages down.
+   */
   #prepareLater(collection: string): void {
     if (this.#building.has(collection) || !this.#state.prefix.documents.indexes.touches.isBegun(collection)) return;
     this.#building.add(collection);
@@ -160,7 +168,7 @@ export class Changes {
     }
   }
 
-  /** L54. Goes on until the page is full or the last one. Undefined if the copy must begin anew. */
+  /** Fills a page until it is full or no changes are left. Returns undefined if the client must restart its copy. */
   *#pageAfter(request: ChangesRequest, token: Token | undefined): Steps<ChangesPage | Unordered | undefined> {
     const prefix = this.#watch();
     for (const [collection, fields] of ruleOf(request).fields)
@@ -209,7 +217,8 @@ export class Changes {
     }
     if (listing.end !== undefined || listing.head < past.head) return listing.end ?? endOf(listing.head);
     for (const [id, versions] of unlogged) page.set(id, changes.unloggedChangeOf(id, versions));
-    // L69. What was written meanwhile is one more page. After an empty page that could go on for ever.
+    // Writes during this page need one more page. After an empty page, steady writes could keep the client asking for
+    // ever.
     return { token: lastToken, hasMore: page.size > 0 && past.isOutdated, ...(unlogged.size === 0 && parts()) };
   }
 
@@ -240,7 +249,7 @@ export class Changes {
   }
 
   /**
-   * L52. The documents with journaled writes, and the evictions since the token.
+   * The documents with journaled writes, and the evictions since the token.
    * @returns by id, the versions that the client may have beside that of the log
    */
   #unlogged({ request, from, token }: Filling): ReadonlyMap<string, Versions> {
@@ -256,21 +265,21 @@ export class Changes {
   }
 
   /**
-   * L57. Whether the replica can tell what a restricted reader has. Recent history has only the states of the log: it
-   * knows neither how journaled writes looked before they reached the log, nor that a document was evicted.
+   * Whether the replica can tell which documents a user under access rules has. Recent history has only the states of
+   * the log. It knows neither how journaled writes looked before they reached the log, nor that a document was evicted.
    */
   #knowsCopy(request: ChangesRequest, { journaled, position, evicted, progress }: Token): boolean {
     if (!isRestricted(request)) return true;
     const { head, evictions } = this.#state;
     if (journaled.size > 0 && position < head.position) return false;
-    // Q43. Only a token of `changes` says what journaled writes did behind the references.
+    // Only a token of `changes` says how journaled writes had changed visibility through references.
     if (journaled.size > 0 && progress === undefined && request.rule !== undefined) return false;
     if (!evicted || progress === undefined) return true;
     const beganWithNothing = progress.place !== undefined && progress.since === undefined;
     return beganWithNothing || !evictions.hasEndedSince(request.collection, progress.evictions);
   }
 
-  /** L53. Undefined if it is not known what changed since the token. */
+  /** Where the changes since a token begin, or undefined if the replica does not know what has changed. */
   #from(token: Token): From | undefined {
     const { progress, journaled, evicted } = token;
     const isOwn = progress?.process === this.#process;
@@ -323,7 +332,10 @@ function* fill(
 class PageOfChanges {
   readonly #changes = new Map<string, VisibleChange>();
   readonly #places = new Map<string, TouchPlace>();
-  /** L57. The place at which the next page begins. It names only a document that the reader got. */
+  /**
+   * The place at which the next page begins. It has only the id of a document that the client got, so it reveals no
+   * hidden id.
+   */
   sent: TouchPlace;
 
   constructor({ position, id = '' }: Place) {

@@ -1,7 +1,4 @@
-/**
- * Streams of whole transactions in the order of the log, from now on or from a token on. docs/internals/protocol.md,
- * section "Feeds".
- */
+/** Streams of whole transactions in the order of the log, from now on or from a token on. */
 
 import { asError } from '../../common/as-error.ts';
 import { HistoryUnavailableError, LogReplacedError, TokenUnreachableError } from '../../common/errors.ts';
@@ -138,7 +135,7 @@ export class TransactionFeed {
       const { collection, id } = touched;
       if (isSystemCollection(collection)) return [];
       const outcome = outcomeOf(touched, index);
-      // S30. A refresh also lists documents that it leaves as they are, such as those of the spoke's own writes.
+      // A refresh also lists documents that it leaves as they are, such as those of the spoke's own writes.
       if (delta.refresh && outcome.operations.length === 0) return [];
       const around = () => this.#past.around(collection, id, position);
       return [{ collection, id, paths: writtenPaths(outcome.operations), around, ...outcome }];
@@ -149,7 +146,8 @@ export class TransactionFeed {
     const { spoke, prefix } = this.#state;
     const token = encodeToken({
       ...{ log, position, mark: mark.slice(0, tokenMarkDigits), journaled: noNumbers, evicted: false },
-      // S19. Another site may wait for more than the transaction shows, but not for less.
+      // A spoke's token may name more of the hub's state than this transaction shows. Another site may wait for more,
+      // but not for less (S19).
       spoke: spoke.tokenPart(prefix.hub),
     });
     return {
@@ -163,7 +161,10 @@ export class TransactionFeed {
     };
   }
 
-  /** M26, C5. False if the key is not known any more. @throws {TokenUnreachableError} the ruling is not */
+  /**
+   * Whether a logged transaction was void, by its key (M26) or its conditions (C5). False if the key is forgotten.
+   * @throws {TokenUnreachableError} the outcome of its conditions is forgotten
+   */
   #isVoid({ origin, number, idempotency, conditions }: Delta, position: Position): boolean {
     const { prefix } = this.#state;
     if (conditions !== undefined) {

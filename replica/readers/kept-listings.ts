@@ -1,4 +1,6 @@
-/** L54. Keeps what a page has listed and could not take, so that the next page of the copy need not search again. */
+/**
+ * Caches the changed documents that did not fit on a page of `changes`, so that the next page need not search again.
+ */
 import { spellFilter, spellMasks } from '../query/filters/spelling.ts';
 import type { Place } from '../state/indexes/touch-indexes.ts';
 import type { Listing } from './change-listing.ts';

@@ -175,10 +175,10 @@ export function statesSince(
 }
 
 /**
- * L37. Undefined if the replica does not know what the client saw, or what happened since. The token may be of another
- * history, from a page of `changes` that was not the last, or older than recent history; it may name journaled
- * transactions, or come from a replica that evicted documents. Undefined as well if documents of the collection were
- * touched so often that their changes take longer than a turn may.
+ * The changes of a collection since a token, or undefined if the replica does not know what the client saw or what has
+ * happened since. The token may be of another history, from a page of `changes` that was not the last, or older than
+ * recent history. It may include journaled transactions, or come from a replica that evicted documents. The result is
+ * also undefined if there are more writes than one turn can undo.
  */
 export function changesSince(
   { state, standing }: Pick<Durable, 'standing' | 'state'>,

@@ -1,6 +1,6 @@
 /**
  * The past as a replica knows it: from recent history, which has whole documents, or else from the history of the
- * fields that rules read (Q42). It shows one version, however many turns its reader takes.
+ * fields that rules read. It shows one version, however many turns its reader takes.
  */
 import { touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -95,7 +95,7 @@ export class LoggedPast implements Past, Disposable {
     return this.shown.implied.document(collection, id, this.#loggedState(collection, id));
   }
 
-  /** L50. For a removal that a later write has undone, this is the head. */
+  /** The position of a document's last write. For a removal that a later write has undone, it is the log's head. */
   touchOf(collection: string, id: string): Position {
     const state = this.#loggedState(collection, id);
     if (state !== undefined) return touchPosition(state, this.#log);

@@ -1,6 +1,6 @@
 /**
- * Tokens that a linked site has given, for readers who can go on without their writes (S65). Those writes may take
- * days, and a silent link looks like a working one. So the wait is short, and a failed one answers for the next.
+ * Waits for the tokens of a linked site, for readers who can go on without those writes. The writes may take days, and
+ * a silent link looks like a working one. So the wait is short, and after one has failed, the next fails at once.
  */
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { ignore } from '../../common/ignore.ts';

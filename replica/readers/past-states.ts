@@ -45,7 +45,7 @@ export class PastStates {
     return { before: implied.document(collection, id, former.state), after: implied.document(collection, id, after) };
   }
 
-  /** S30. What the refresh at a position wrote; nothing if it was void. @throws as `around` does */
+  /** What the refresh at a position wrote; nothing if it was void. @throws as `around` does */
   writesAt(collection: string, id: string, position: Position): readonly Write[] {
     const formers = this.#formers(collection, position);
     if (formers === undefined) throw unknown();

@@ -1,9 +1,9 @@
 /**
- * Decides what one reader gets of a document, and at which place.
- * L57. A reader that does not see every document gets a removal only if it could have had the document since its token,
- *      and gets no change that it cannot see.
- * Q41. A document that comes into the reader's sight or leaves it, because of other documents, moves to the position of
- *      that transaction, as if it had been touched there.
+ * Decides what one user gets of a document in `changes`, and at which position.
+ *
+ * A user under access rules gets a removal only if they could have had the document since their token, and gets no
+ * change that they cannot see. A document that becomes visible or hidden through a write to other documents is listed
+ * at the position of that transaction, as if it had been written there.
  */
 
 import type { ChangesRequest, LoggedTimeline, ReadRule } from '../changes-page.ts';
@@ -107,7 +107,7 @@ export class ReaderChanges {
   }
 
   /**
-   * L52. The change from the log's version to the one that is shown; undefined if the reader gets none.
+   * The change from the log's version to the one that is shown; undefined if the reader gets none.
    * @param versions any others that the reader may have got
    */
   unloggedChangeOf(id: string, versions: Versions): VisibleChange | undefined {

@@ -27,7 +27,7 @@ export class Standing {
 
   /**
    * Whether this replica shows everything that a token shows.
-   * P50. If this log grew from the token's log, it has that log up to the position where it was closed. Nobody knows
+   * If this log grew from the token's log, it has that log up to the position where it was closed. Nobody knows
    * which later transactions were appended again.
    * @throws {TokenUnreachableError} the token is of another history
    */
@@ -52,9 +52,12 @@ export class Standing {
     return token.log === this.#state.prefix.head.log && this.#isShown(token);
   }
 
-  /** W4. Whether a token's position is in the history that this replica has. Journaled numbers hold in any history. */
+  /**
+   * Whether a token's position lies in this replica's history of the log (W4). Its journaled numbers hold in any
+   * history.
+   */
   places(token: TokenVersion): boolean {
-    // P100. Such a token may be of a lost history.
+    // A token that is older than the stored chain hashes may be of a lost history (P100).
     if (this.#state.prefix.storedMarks.hasForgotten(token)) return false;
     return this.#isShown(token.journaled.size === 0 ? token : { ...token, journaled: noNumbers });
   }

@@ -47,22 +47,23 @@ export class TokenWaits {
     const wanted = settings.name !== '' || standing.knows(token) ? token : atHub;
     const isHere = () => standing.knows(wanted) && standing.shows(wanted) && this.isWhole;
     if (isHere()) return;
-    // V50. An embedded site has no other replica that could be ahead.
+    // An embedded site has no other replica that could be ahead, so a position beyond its log's end was lost in a
+    // restore.
     const isBeyondEnd = wanted.log === state.head.log && wanted.position > state.shownAt.position;
     if (log.mayBeRestored && isBeyondEnd) throw new TokenUnreachableError();
     const reading = follower.catchUp().then(
       () => true,
       () => false,
     );
-    // P50. The token may be of a new log that is not loaded here yet. If this replica can read its own log to the end,
+    // The token may be of a new log that is not loaded here yet. If this replica can read its own log to the end,
     // that log is the current one, and nobody can reach the token's.
     if (!standing.knows(wanted) && (await reading) && !standing.knows(wanted)) throw new TokenUnreachableError();
     await waiters.wait(isHere, maximumMilliseconds, () => Math.max(1, wanted.position - state.head.position));
   }
 
   /**
-   * V39. A hub that went back within its log uses positions again. So a spoke vouches only for a token that its marks
-   * prove, or that the hub confirms.
+   * Waits for a token, and checks that its writes are not lost (V39). A restored hub uses log positions again. So a
+   * spoke accepts only a token that its chain hashes prove, or that the hub confirms.
    * @throws {ReplicaBehindError} @throws {TokenUnreachableError}
    */
   async untilVerified(token: Token, maximumMilliseconds: number): Promise<void> {
@@ -77,7 +78,7 @@ export class TokenWaits {
     }
   }
 
-  /** S13. False while a large refresh is put in place. */
+  /** False while a spoke installs a large refresh in parts. */
   get isWhole(): boolean {
     return this.#parts.state.prefix.hub.settings.placing === null;
   }

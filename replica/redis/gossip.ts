@@ -1,4 +1,4 @@
-/** Gossip over Redis pub/sub. docs/internals/protocol.md, P12. */
+/** Gossip over Redis pub/sub (P12). */
 import { logLimits } from '../../common/limits/log.ts';
 import type { Gossip, GossipHandlers } from '../gossip/gossip.ts';
 import { decodeUnlessKnown } from '../log/entry.ts';

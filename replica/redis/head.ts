@@ -17,12 +17,12 @@ export function parseHead([log, positionText, mark]: readonly (string | null | u
   return { log: id, position, mark: last };
 }
 
-/** P82. As format_of in scripts/standing.lua.ts. */
+/** Reads the site's format from the head, as `format_of` in scripts/standing.lua.ts does. */
 export const parseFormat = (text: string | null | undefined): number =>
   /^[1-9][0-9]{0,2}$/.test(text ?? '') ? Number(text) : firstFormat;
 
 /**
- * P81. Waits for a command's reply.
+ * Waits for a command's reply.
  * @returns undefined if the key holds a type that the command does not apply to
  * @throws {LogUnavailableError}
  */

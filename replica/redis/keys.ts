@@ -1,5 +1,5 @@
 /**
- * Keys and channels of a namespace; docs/internals/protocol.md has the table. The braces put all keys of the scripts
+ * The keys and channels of a namespace (docs/internals/formats.md, "Redis"). The braces put all keys of the scripts
  * into one slot.
  */
 import type { LogId } from '../crdt/version.ts';
@@ -11,9 +11,12 @@ export interface Keys {
   readonly manifest: string;
   /** The list of all generations that have chunks, or may have some. */
   readonly generations: string;
-  /** P25. While this key exists the log is not trimmed. */
+  /**
+   * While this key exists, a new log is not trimmed, so that a replica with the site's earlier data can still read all
+   * of it.
+   */
   readonly kept: string;
-  /** P99. The prefix of the pieces of long requests to scripts. */
+  /** The prefix of the pieces of long requests to scripts. */
   readonly pieces: string;
   readonly deltas: string;
   readonly heartbeats: string;
@@ -34,7 +37,7 @@ export interface Keys {
 }
 
 /**
- * P99. The prefix of the pieces of a long chunk: in its slot, and among the keys of snapshots, which the user may
+ * The prefix of the pieces of a long chunk: in its slot, and among the keys of snapshots, which the user may
  * write.
  */
 export const piecesOfChunk = (chunk: string): string => `${chunk}:piece:{${chunk}}`;

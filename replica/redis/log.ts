@@ -1,4 +1,4 @@
-/** The log of a site in Redis: a Stream to which scripts append. docs/internals/protocol.md, P1 to P11. */
+/** The log of a site in Redis: a Stream to which scripts append. */
 import { LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
@@ -65,7 +65,7 @@ export class RedisLog implements Log {
         this.#known = head;
         return head;
       }
-      // P81. The head does not match the stream.
+      // A head that does not match its stream would look like a rollback, so it is repaired first.
       if (await mendHead(this.#keys, writer, this.#known)) throw damaged("the log's head");
       // A replica that follows the log finds out by itself whether its position is still in the log.
       if (this.#known) return head;
@@ -174,9 +174,7 @@ export class RedisLog implements Log {
     throw this.#beyondMending();
   }
 
-  /**
-   * P81. Decides whether the log was replaced or rolled back, or whether only its head is damaged and says so wrongly.
-   */
+  /** Decides whether the log was replaced or rolled back, or whether only its head is damaged and says so wrongly. */
   async #replaced(
     problem: LogReplacedError,
     known: Head | undefined,
@@ -195,14 +193,14 @@ export class RedisLog implements Log {
     );
   }
 
-  /** P63. Repairs the keys beside the log. @throws {LogUnavailableError} */
+  /** Repairs the keys beside the log. @throws {LogUnavailableError} */
   async #mend(seen: Head): Promise<void> {
     const { writer } = this.#connections;
     if (await mendHead(this.#keys, writer, seen)) return;
     await this.#mendOrigins();
   }
 
-  /** P63. Repairs the last numbers by origin. @throws {LogUnavailableError} */
+  /** Repairs the last numbers by origin. @throws {LogUnavailableError} */
   async #mendOrigins(): Promise<void> {
     const { writer } = this.#connections;
     const head = await this.head();
@@ -226,7 +224,8 @@ export class RedisLog implements Log {
 }
 
 /**
- * The line of a transaction for the append script; P40: whether it is overdue, and the numbers that its context names.
+ * The line of a transaction for the append script. It ends with whether the transaction is overdue (P41), and the
+ * numbers that its context names.
  */
 const lineOf = ({ origin, number, numberBefore, frame, seen, isOverdue }: OfferedTransaction): string => {
   let line = `${origin} ${number} ${numberBefore} ${frame.length} ${isOverdue ? '!' : '-'}`;

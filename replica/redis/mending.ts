@@ -1,5 +1,5 @@
 /**
- * P63, P81. Repairs the keys beside the log that do not decode or do not match the log: the head, from the log's last
+ * Repairs the keys beside the log that do not decode or do not match the log: the head, from the log's last
  * entry; the last numbers by origin, from the snapshot and the entries since then. The sources are verified when they
  * are read. A repair writes what an append would have written, and only if the damaged values are still the same.
  */
@@ -57,7 +57,7 @@ export async function mendHead(
   return false;
 }
 
-/** P81. The possible ids of the log: only the stored one, if a stream or the snapshot confirms it or the log is new. */
+/** The possible ids of the log: only the stored one, if a stream or the snapshot confirms it or the log is new. */
 async function idsOf(
   keys: Keys,
   redis: Connection['redis'],

@@ -1,5 +1,5 @@
 /**
- * P99. Runs scripts whose arguments are longer than a Redis may accept in one request. A server's limit
+ * Runs scripts whose arguments are longer than a Redis may accept in one request. A server's limit
  * cannot be relied on: hosts forbid CONFIG GET, a failover may lower it, and a replica that is cut off
  * answers writes without asking.
  */
@@ -10,7 +10,7 @@ import { redisLimits } from '../../common/limits/redis.ts';
 import { orUnavailable } from './connection/errors.ts';
 
 /**
- * Precedes a script, and gives it its arguments. It only reads, so P7 holds as it does for the script.
+ * Precedes a script, and gives it its arguments. It only reads, so the script still writes everything or nothing.
  * KEYS: those of the script, then the pieces. ARGV: the number of the script's keys, then the length of each argument.
  */
 const joinPieces = `

@@ -1,7 +1,6 @@
 /**
- * The messages of presence over Redis pub/sub.
- * E11. They have two connections of their own, so that neither their number nor a refusal of their channels concerns
- *      the log.
+ * The messages of presence over Redis pub/sub. They have two connections of their own, so that neither their number nor
+ * a refusal of their channels affects the log.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shutdownLimits } from '../../common/limits/shutdown.ts';

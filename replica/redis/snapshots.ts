@@ -1,4 +1,4 @@
-/** The snapshots and leases of a site in Redis. docs/internals/protocol.md, P19 to P25, P46 and P47. */
+/** The snapshots and leases of a site in Redis (P47). */
 import type { Redis } from 'ioredis';
 import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
@@ -45,7 +45,7 @@ export class RedisSnapshots implements Snapshots, Leases {
   async manifest(): Promise<Manifest | undefined> {
     const fields = this.#reader.redis.hmgetBuffer(this.#keys.manifest, 'generation', 'manifest');
     const stored = await unlessOther(shaped(fields, isValues(2)));
-    // P81. The next manifest replaces it.
+    // The next manifest replaces a key of another type.
     if (!stored) throw new MalformedBytesError('the manifest of the snapshot is malformed: its key holds another type');
     const [generation, bytes] = stored;
     if (!bytes) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Moves an embedded site into a Redis that holds no log yet. docs/internals/protocol.md, P80. The site's table becomes
- * that of a replica. That replica then starts against an empty Redis and begins a log with its state (P43).
+ * Moves an embedded site into a Redis that holds no log yet. The site's table becomes that of a replica. That replica
+ * then starts against an empty Redis and begins a log with its state.
  */
 import { ConfigurationError, LogUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
 import { redisLimits } from '../../common/limits/redis.ts';

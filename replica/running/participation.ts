@@ -211,7 +211,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
 
   /** The replica can neither load nor heal. It appends and applies nothing; it still journals and shows its writes. */
   stopped(reason: string): void {
-    // X31. An export carries no erasure, and an import would undo one.
+    // An export lists no erasures, so importing it could bring erased documents back.
     const erasing = '. After the import, repeat the erasures that only this replica or only the site had';
     const more = this.#open && requestsIn(this.#open.parts.state.prefix) > 0 ? erasing : '';
     const problem = `this replica has stopped taking part: ${reason}. Export its documents, and start it with an empty DATA_DIR${more}`;

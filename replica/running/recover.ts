@@ -1,6 +1,6 @@
 /**
  * N3. Begins a site in an empty Redis with the newest generation of its bucket that loads as a whole. The new log grows
- * from the lost one, as after healing (P43), so a replica that comes back with its disk adds the writes that it has.
+ * from the lost one, as after healing, so a replica that comes back with its disk adds the writes that it has.
  */
 
 import { ConfigurationError } from '../../common/errors.ts';

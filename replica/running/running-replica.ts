@@ -176,7 +176,7 @@ class RunningReplica implements Replica {
     observer?: StagingObserver,
   ): Promise<Committed> {
     const { transactions, events, state } = this.#check('write');
-    // S30. The hub may have sinks, and names the subject of a write that it refuses.
+    // A spoke always records the subject: its hub may have sinks, and names the writer of a write that it refuses.
     const hasSubject = subject !== undefined && (events.areStored || state.prefix.hub.settings.name !== '');
     return transactions.commit(transaction, author, check, hasSubject ? subject : undefined, observer);
   }
@@ -373,7 +373,9 @@ class RunningReplica implements Replica {
       ...{ observer: participation, peers: participation.peers, format, prefix, seen, origin, secret },
       replica: this,
       signal: this.#closes.signal,
-      // P51. A claimed origin takes its next numbers from the clock, which may have been set back.
+      // A continued origin takes its next numbers from the clock: after a restore of both Redis and this folder, the
+      // next number in line may be known to other replicas. The newest time in the log guards against a clock that was
+      // set back.
       lastNumber: origin === fresh ? 0 : Math.max(this.#clock.tick(), prefix.removed.newest),
     });
     participation.open(this.#parts, manifest, isReached);

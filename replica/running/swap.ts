@@ -1,4 +1,4 @@
-/** Replaces the state by a prefix that was loaded beside it. docs/internals/protocol.md, P31 and P48. */
+/** Replaces the state by a prefix that was loaded beside it (P48). */
 import { HistoryUnavailableError } from '../../common/errors.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { KeptTransaction } from '../history/kept-entries.ts';
@@ -8,7 +8,7 @@ import { ReplicaState } from '../state/state.ts';
 import { voidedSince, withoutVoid } from '../sync/healing/lost-rulings.ts';
 import type { Parts } from './wiring.ts';
 
-/** P95. Reads the results of all live queries from a prefix that differs too much for a list of changes. */
+/** Reads the results of all live queries from a prefix that differs too much for a list of changes. */
 export function prepareSwap({ readers }: Parts, prefix: Prefix): Steps<void> {
   // Nobody opens a view of it, so it needs no clock.
   const { durable } = new ReplicaState({ prefix, now: () => 0, viewMilliseconds: 0 });
@@ -16,7 +16,7 @@ export function prepareSwap({ readers }: Parts, prefix: Prefix): Steps<void> {
 }
 
 /**
- * P31, P48. Replaces the state in one turn, and follows the log from the new position. Transactions that were applied,
+ * P48. Replaces the state in one turn, and follows the log from the new position. Transactions that were applied,
  * journaled or staged here and that the new prefix lacks are sent again. They stay visible if everything that they saw
  * is here.
  * @param changed documents that differ between the two prefixes; undefined after `prepareSwap`

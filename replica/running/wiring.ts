@@ -186,7 +186,9 @@ export function putTogether(given: WiringOptions): Parts {
   };
 }
 
-/** D44. Another prefix has its own notes. */
+/**
+ * Wakes the job for late removals whenever the present prefix has a new note, or is replaced by one with its own notes.
+ */
 function connect(lateRemovals: LateRemovals, state: ReplicaState): void {
   const wake = () => lateRemovals.wake();
   state.watch({ rebased: wake });

@@ -1,5 +1,5 @@
 /**
- * S33. A hub remembers the values by which a document was in a scope. A spoke that was away may have written to the
+ * A hub remembers the values by which a document was in a scope. A spoke that was away may have written to the
  * document before it heard that the document had left.
  */
 import { siteLimits } from '../../common/limits/linked-sites.ts';
@@ -54,7 +54,10 @@ export const formerFieldsIn = ({ key, content }: DepartureNote): DocumentState |
 
 export const isBarOf = (spoke: string, { key }: DepartureNote): boolean => key === barPrefix + spoke;
 
-/** S34. Notes that the spoke's document of this name is not the hub's. */
+/**
+ * Bars a spoke from a document after its creation of the same id was refused. Otherwise the hub would apply the spoke's
+ * later edits to its own, different document.
+ */
 export const barring = (document: DocumentName, spoke: string, now: number): DocumentOperations => ({
   ...departuresRecordOf(document),
   operations: assigning([[barPrefix + spoke, [Math.floor(now), '']]]),

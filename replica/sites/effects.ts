@@ -1,4 +1,9 @@
-/** What a transaction of a spoke's log does besides merging: S4, S5, S11 and S12. It depends on the prefix alone. */
+/**
+ * What a transaction of a spoke's log does besides merging. It depends on the prefix alone, so all replicas agree.
+ * - A write to shared collections adds a record to the backlog. If the hub has confirmed it already, as after healing,
+ *   it changes no shared document, because a refresh has brought its effect.
+ * - A refresh replaces documents, and replays the unconfirmed records on them (S12).
+ */
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import { encodeDocument } from '../codec/document-codec.ts';
@@ -26,7 +31,7 @@ import type { UnsettledWrites } from './unsettled.ts';
 export interface SpokeEffect {
   /** The link's records that change. */
   readonly records: readonly ChunkRecord[];
-  /** S4 */
+  /** The record that the transaction adds to the backlog. */
   readonly backlog?: ChunkRecord;
   /** The documents of some collections get their states from here, by their index, and not from their operations. */
   readonly replacing?: {
@@ -43,11 +48,11 @@ const changed = (records: HubRecords, id: RecordName, fields: Fields): ChunkReco
   state: withFields(records.document(id), fields),
 });
 
-/** S4, S5. @returns undefined unless this site made the transaction as a spoke, and it writes to the scope */
+/** @returns undefined unless this site made the transaction as a spoke, and it writes to the scope */
 export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean): SpokeEffect | undefined {
   const { origin, number, time, idempotency, author, subject, earlier, observed, undoes, asAdmin } = delta;
   const { name, shared } = records.settings;
-  // S31. The spoke's log alone judges conditions.
+  // Only the spoke's log judges conditions, so a write whose conditions failed never goes to the hub.
   if (spokeOf(origin) !== name || (isVoid && delta.conditions)) return undefined;
   const has = (collection: string) => shared.includes(collection);
   const operations = withoutErased(delta.operations).filter(({ collection }) => has(collection));
@@ -71,7 +76,10 @@ export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean
   };
 }
 
-/** S11. False if the backlog has a record whose confirmation changes, and which the bridge did not know. */
+/**
+ * Whether a refresh has the documents of all writes that it confirms. False if the backlog has such a write that was
+ * unknown when the refresh was made.
+ */
 function listsAllOwed(records: HubRecords, { confirmed, checked }: Refresh): boolean {
   for (const [origin, number] of confirmed) {
     const former = records.number('confirmed', origin);
@@ -82,7 +90,9 @@ function listsAllOwed(records: HubRecords, { confirmed, checked }: Refresh): boo
 }
 
 /**
- * S12. @param place that of the refresh @param isSecondRun S84. whether a write of the backlog has counted elsewhere
+ * What a refresh does to the spoke's documents and records (S12).
+ * @param place that of the refresh
+ * @param isSecondRun whether the request of a write in the backlog has taken effect at another site
  * @returns undefined if it is void
  */
 export function* effectOfRefresh(
@@ -141,7 +151,7 @@ export function replayed(state: DocumentState | undefined, { delta, wasVoid }: B
 
 /**
  * A dot that the document had keeps its place, so a client's older token still shows it (W1). When a write of the
- * spoke comes back, the document is not touched, even if the hub has noted more in its counters (M27).
+ * spoke comes back, the document is not touched, even if the hub has noted more in its counters.
  */
 function placed(state: DocumentState, before: DocumentState | undefined, place: Place): DocumentState {
   if (before === undefined) return restamp(state, () => place, place);

@@ -16,7 +16,7 @@ export interface ToldFilter {
   readonly collection: string;
   /** Undefined for all documents. */
   readonly filter: Filter | undefined;
-  /** D18. The hub's implied values in the fields that the filter tests. */
+  /** The hub's implied values in the fields that the filter tests. */
   readonly implied: readonly ImpliedField[];
 }
 
@@ -25,7 +25,7 @@ type Entry = readonly [collection: string, filter: Filter | null, implied?: read
 const entryOf = ({ collection, filter, implied }: ToldFilter): Entry =>
   implied.length === 0 ? [collection, filter ?? null] : [collection, filter ?? null, implied];
 
-/** D18. Tests a document with the hub's implied values, whichever it has at this site. */
+/** Tests a document with the hub's implied values, whichever it has at this site. */
 export function compileTold({ filter, implied }: Omit<ToldFilter, 'collection'>): Predicate {
   const isMatch = compileFilter(filter);
   return ({ collection, id, state }) =>

@@ -1,6 +1,6 @@
 /**
- * S19. The marks of the hub's last positions up to a spoke's cursor, as documents of the spoke's prefix. A hub that
- * went back uses positions again, so only its mark tells a new token from an old token.
+ * The chain hashes ("marks") of the hub's last positions up to a spoke's cursor, stored as documents of the spoke. A
+ * hub that was rolled back uses positions again, so only the hash tells a new token from one of the lost history (S19).
  */
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { DocumentName } from '../crdt/delta.ts';

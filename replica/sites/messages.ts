@@ -1,4 +1,4 @@
-/** The messages between a spoke and its hub, as bytes. docs/internals/linked-sites.md, section "Messages". */
+/** The messages between a spoke and its hub, as bytes. See docs/internals/formats.md, "Links between sites". */
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -7,7 +7,7 @@ import { StampWriter } from '../codec/stamp-codec.ts';
 import { StringTable } from '../codec/strings.ts';
 import type { DocumentName, Listed, Numbers } from '../crdt/delta.ts';
 
-/** S23. The format of the messages. `hello` and `ended` never change, so sites can tell each other theirs. */
+/** The format of the messages. `hello` and `ended` never change, so sites can tell each other theirs. */
 export const linkFormat = 1;
 
 interface Codec<Value> {
@@ -124,7 +124,7 @@ type AttachmentRecord = ReturnType<typeof attachment.read> & { readonly detected
 const attachments: Codec<readonly AttachmentRecord[]> = list(attachment);
 const detectedTypes = optionalField(1, list(record({ id: text, type: text })));
 
-/** V20. Adds the detected types of a message's attachments, as a last field. */
+/** Adds the detected types of a message's attachments, as a last field. */
 const withDetectedTypes = <Values extends { readonly records: readonly AttachmentRecord[] }>(
   codec: Codec<Values>,
 ): Codec<Values> => ({
@@ -149,7 +149,10 @@ const range = { after: text, upTo: optional(text) };
 const comparedRange = record({ ...range, digest: text });
 /** With `rest`, it lists only some documents, and `rest` is the digest of the others. */
 const listedRange = record({ ...range, digests: list(record({ id: text, digest: text })), rest: optional(text) });
-/** S19. Packed, for the positions up to the page's cursor. With `continues`, the spoke has those before them. */
+/**
+ * The hub's chain hashes, packed, for the positions up to the page's cursor (S19). With `continues`, the spoke has
+ * those before them.
+ */
 const pageMarks = record({ after: count, continues: flag, bytes });
 
 export type PageMarks = ReturnType<typeof pageMarks.read>;
@@ -173,12 +176,15 @@ const kinds = {
   }),
   /** S15. Asks whether the hub's history has the cursor, and which of its numbers are lower than these. */
   check: record({ cursor: optional(head), seen: numbers }),
-  /** S38. With `isRecalled`, the hub asks for the spoke's copies. */
+  /** With `isRecalled`, the hub asks for the spoke's copies. */
   checked: record({ hasCursor: flag, lower: numbers, isRecalled: optionalFlag(1) }),
-  /** S19. With `wantsMarks`, the spoke keeps marks, and says where its own end. */
+  /** With `wantsMarks`, the spoke asks for the hub's chain hashes, and says where those that it has end (S19). */
   open: record({ cursor: optional(head), wantsMarks: optionalField(1, record({ after: optional(head) })) }),
   opened: record({ continues: flag }),
-  /** S21. With the records of the attachments that the writes name. S7. `refused` has indexes of `deltas`. */
+  /**
+   * `records` describes the attachments of the writes (S21). `refused` has the indexes of the `deltas` that the hub has
+   * refused before (S7).
+   */
   push: withDetectedTypes(record({ deltas: list(bytes), refused: list(count), records: attachments, isOverdue: flag })),
   pushed: record({}),
   compare: record({ collection: name, ranges: list(comparedRange), listsAll: flag }),
@@ -202,9 +208,9 @@ const kinds = {
   /** For operators. `clockAhead` is in seconds, the other times are in milliseconds. */
   probe: record({ clockAhead: signed }),
   probed: record({ state: count, backlog: count, backlogAge: count, now: count }),
-  /** S19. The end of a page has the answers. */
+  /** Asks whether the hub has all that these tokens show (S19). The end of a page has the answers. */
   ask: record({ tokens: list(text) }),
-  /** S38. Only a recalled spoke sends it. `known` has numbers up to which the hub had all writes at the cursor. */
+  /** Only a recalled spoke sends it. `known` has numbers up to which the hub had all writes at the cursor. */
   copies: withDetectedTypes(record({ documents, records: attachments, known: numbers })),
   returned: record({}),
 } as const;

@@ -1,5 +1,5 @@
 /**
- * S37, S38. A backfill leaves no dot of its own (M39). So only a comparison tells that one site has migrated a
+ * S37. A backfill leaves no dot of its own (M39). So only a comparison tells that one site has migrated a
  * document, and the other has not.
  */
 import { isCopy, isDerived } from '../crdt/backfill.ts';
@@ -31,7 +31,7 @@ export function movedIn(root: MaybeNode, other: MaybeNode): (entry: DotName) => 
 
 /**
  * The keys of the fields that a migration has copied from entries that the other document has too, if nobody has
- * written these fields there. The removal of such a copy would have left a null (D32).
+ * written these fields there. The removal of such a copy would have left a null.
  */
 export function copiedIn(root: MaybeNode, other: MaybeNode): ReadonlySet<string> {
   const copies = liveEntries(root, []).filter(({ stamp }) => isCopy(stamp));

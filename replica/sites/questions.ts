@@ -1,6 +1,6 @@
 /**
- * S19. A spoke asks its hub about the tokens that its cursor cannot judge. Any of its replicas may get such a token,
- * but only one has the bridge. So questions go through the spoke's log, and answers come with a refresh.
+ * A spoke asks its hub about the tokens that its cursor cannot judge (S19). Any of its replicas may get such a token,
+ * but only one is connected to the hub. So questions go through the spoke's log, and answers come with a refresh.
  */
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Delta } from '../crdt/delta.ts';

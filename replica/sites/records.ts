@@ -1,6 +1,6 @@
 /**
- * What a spoke keeps about its link, as documents of its prefix. So it goes back with the other documents (S14), and
- * reaches tables, snapshots and backups. docs/internals/linked-sites.md, section "Records".
+ * What a spoke stores about its link, as documents. So it is rolled back together with the other documents, and is a
+ * part of checkpoints, snapshots and backups. See docs/internals/formats.md, "System collections".
  */
 
 import { MalformedBytesError } from '../../common/errors.ts';
@@ -38,26 +38,34 @@ export type Settings = {
   readonly writable: readonly string[];
   /** As `filtersText` gives them. */
   readonly filters: string;
-  /** S19 */
+  /** The hub's last answers about tokens (S19). */
   readonly answers: readonly Answer[];
-  /** S16. Shared collections that may still have documents from before. */
+  /** Shared collections that may still have documents from before they were shared. */
   readonly adopting: readonly string[];
   readonly cursor: readonly [log: string, position: number, mark: string, scope: string] | null;
-  /** S19. `__hubMarks` has the positions after this one, for as long as the cursor has this mark. */
+  /**
+   * `__hubMarks` has the hub's chain hashes after this position, for as long as the cursor has this chain hash (S19).
+   */
   readonly marks: readonly [after: number, cursorMark: string] | null;
   /** S10. The last comparison, and the documents in which it found a difference without a cause. */
   readonly comparedAt: number;
   readonly differences: number;
   /** S37. The filters of that comparison, if the scope has changed since. */
   readonly comparedFilters: string | null;
-  /** S13. The pages in `__incoming` of a refresh that is not complete yet. */
+  /** The number of pages in `__incoming`, of a refresh that is not complete yet. */
   readonly stored: number;
-  /** S13. The pages in `__incoming` that are not in place yet. */
+  /** The pages in `__incoming` that are not installed yet. */
   readonly placing: readonly [next: number, count: number] | null;
-  /** S4. The count of the last record that was dropped, and since when those up to a count are confirmed. */
+  /**
+   * The serial number of the last record that left the backlog, and since when the records up to each serial number are
+   * confirmed.
+   */
   readonly dropped: number;
   readonly confirmedAt: readonly (readonly [milliseconds: number, count: number])[];
-  /** S84. Set once the site has format 6: replicas that do not read it would count such runs, and so diverge. */
+  /**
+   * Whether the spoke's log voids the retry of a request that the hub has run. Set once the site has format 6: replicas
+   * that do not read it would apply such a retry, and so diverge.
+   */
   readonly voidsSecondRuns?: true;
 };
 
@@ -82,7 +90,7 @@ export const noSettings: Settings = {
 export interface BacklogRecord {
   readonly delta: Delta;
   readonly bytes: Uint8Array;
-  /** S8. At the spoke; the hub judges anew. */
+  /** Whether it was void at the spoke. The hub judges it anew. */
   readonly wasVoid: boolean;
   /** Of all records that ever came before it. */
   readonly bytesBefore: number;
@@ -162,7 +170,10 @@ export class HubRecords {
     return this.#states.state(hubCollection, name);
   }
 
-  /** S23. For a generation. */
+  /**
+   * All these records, for a snapshot. It must have them as of its beginning, or a loader would take the refreshes that
+   * it replays for void.
+   */
   all(): readonly ChunkRecord[] {
     return recordNames.flatMap((id) => {
       const state = this.document(id);

@@ -1,4 +1,8 @@
-/** X6. Notices the log's transactions that bring values of an erased document, a new dependent, or an erased file. */
+/**
+ * Notices the log's transactions that bring values of an erased document, a new dependent, or an erased file.
+ *
+ * Replicas skip such a write (X3), but its bytes are in the log, so the erasure needs another round.
+ */
 
 import { namedAttachments } from '../crdt/attachments.ts';
 import { applyOperations } from '../crdt/document.ts';

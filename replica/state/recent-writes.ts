@@ -1,6 +1,6 @@
 /**
- * L58. The newest writes that readers see, with their authors, so that a live event can name those of its reader.
- * docs/internals/live-queries.md.
+ * The newest visible transactions with their authors, so that a live event can list its user's own writes. A client
+ * then knows when a result contains a write that it shows optimistically.
  */
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Delta } from '../crdt/delta.ts';

@@ -48,7 +48,7 @@ export interface OwnWrites {
   /** Counts transactions as late, and leaves them in a file for people. */
   setAside(transactions: readonly StagedTransaction[]): void;
   /**
-   * P49.
+   * Shows the journaled transactions of an earlier process whose dependencies have become visible.
    * @param origins the last number by origin in the log
    * @returns the transactions that become visible, oldest first
    */
@@ -60,7 +60,7 @@ export interface StateWatcher {
   /** The durable state changed. `changes` is empty if readers see no difference. */
   changed?(changes: readonly DocumentChange[]): void;
   /**
-   * P95. A new prefix has replaced the former, with no list of the documents that differ. `changed` follows with none.
+   * A new prefix has replaced the former, with no list of the documents that differ. `changed` follows with none.
    * @param changes from the new prefix to the durable state
    */
   replaced?(changes: readonly DocumentChange[]): void;

@@ -1,4 +1,4 @@
-/** What the readers of a spoke need to know besides its documents. docs/internals/linked-sites.md, S17 and S19. */
+/** What the readers of a spoke need to know besides its documents (S19). */
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import { type Delta, keyOf } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
@@ -37,13 +37,14 @@ export class SpokeState {
     }
   }
 
-  /** S17. Whether a document that is missing has left the scope. */
+  /** Whether a document that is missing has left the scope. */
   hasLeft(collection: string, id: string): boolean {
     return this.#departed.size > 0 && this.#departed.has(keyOf({ collection, id }));
   }
 
   /**
-   * S19. The hub takes the backlog in its order, so the last writes stand for all.
+   * What a spoke's token means at the hub (S19). The hub takes the backlog in its order, so the last writes stand for
+   * all.
    * @returns undefined unless the site is a spoke that has had a refresh
    */
   tokenPart(hub: HubRecords): SpokePart | undefined {

@@ -1,6 +1,6 @@
 /**
- * The idempotency keys of transactions that wait for the log. M26: of those with one key, the oldest counts, unless the
- * log has the key already.
+ * The idempotency keys of transactions that wait for the log. Of those with one key, the oldest takes effect, unless
+ * the log has the key already (M26).
  */
 import type { Delta, DocumentName } from '../crdt/delta.ts';
 import type { StagedTransaction } from '../history/staged.ts';

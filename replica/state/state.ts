@@ -66,7 +66,8 @@ export class ReplicaState implements LogPlace, Shown {
     this.#prefix = prefix;
     this.#shownAt = prefix.head;
     const { ancestry } = prefix;
-    // C2. A conditional transaction is over the prefix only if a lost log had it. The next log decides anew.
+    // A conditional transaction lies on top of the prefix only if a lost log had it. It stays hidden until the next log
+    // decides anew (C2).
     const isVoid = (delta: Delta) =>
       delta.conditions !== undefined ||
       delta.refresh !== undefined ||
@@ -299,7 +300,7 @@ export class ReplicaState implements LogPlace, Shown {
   }
 
   /**
-   * P31. Replaces the prefix, and the transactions over it.
+   * Replaces the prefix, and the transactions over it.
    * @param changed at least all documents that differ between the two prefixes
    */
   swap(next: NextState, changed: Iterable<readonly [collection: string, id: string]>): void {
@@ -308,7 +309,7 @@ export class ReplicaState implements LogPlace, Shown {
     this.#change(keys, next.prefix.head, () => this.#rebase(next));
   }
 
-  /** P95. Like `swap`, if too many documents differ to list them. */
+  /** Like `swap`, if too many documents differ to list them. */
   replace(next: NextState): void {
     this.durableViews.abandonAll();
     this.staging.views.abandonAll();

@@ -75,7 +75,7 @@ export class Undecided {
   }
 
   /**
-   * C51. Like `outcome`, but over the present state of the document. A chain of decrements survives the writes of other
+   * Like `outcome`, but over the present state of the document. A chain of decrements survives the writes of other
    * replicas, and may never end, so its next transaction must see these writes.
    */
   replayedOver(

@@ -165,7 +165,7 @@ export class Views {
     return this.#open.size;
   }
 
-  /** P95. Closes all views, because nobody can tell them what changes. Reading one throws a StoreUnavailableError. */
+  /** Closes all views, because nobody can tell them what changes. Reading one throws a StoreUnavailableError. */
   abandonAll(): void {
     for (const view of [...this.#open]) view.abandon();
   }
@@ -249,7 +249,7 @@ export class OpenView implements View {
     return allIn(this, collection);
   }
 
-  /** Q4. It may go on in later turns, as each range is read in one. */
+  /** Scans a collection. The scan may continue in later turns, because each range of ids is read within one. */
   scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
     const present = (range: IdRange) => this.#current.range(range, selection);
     return inRanges(collection, (range) => {

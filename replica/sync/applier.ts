@@ -79,14 +79,14 @@ export class Applier {
     this.reveal();
   }
 
-  /** C11. These counted in a log that was lost, and are void in the present one. */
+  /** Reports the transactions that took effect in a lost log, and are void in the present one (C11). */
   reportVoid(transactions: readonly StagedTransaction[]): void {
     if (transactions.length === 0) return;
     this.#options.own.setAside(transactions);
     this.#report(transactions, 'the log was rolled back, and the conditions of these transactions fail now');
   }
 
-  /** P41. The log skipped the transactions up to these numbers by origin: takes back those that are shown here. */
+  /** Takes back the transactions shown here that the log has skipped, up to these numbers by origin (P41). */
   goOnWithout(numbers: ReadonlyMap<Origin, number>): void {
     const { state, own } = this.#options;
     const transactions = own.cameTooLate(numbers);
@@ -103,7 +103,7 @@ export class Applier {
     this.#options.logger.error({ late }, `${problem}: they are in too-late.ndjson in the data folder`);
   }
 
-  /** P49. Shows journaled transactions once everything that they saw is here. */
+  /** Shows journaled transactions once everything that they saw is here. */
   reveal(): void {
     const { state, own } = this.#options;
     for (const transaction of own.reveal(state.prefix.origins)) state.journal(transaction, false);

@@ -1,8 +1,9 @@
 /**
- * Notices when so many new documents come so fast that it pays to sort their changes of indexes first.
- * Q86. The indexes of a collection are deferred once a burst has added a quarter to its documents, and at least
- *      `indexLimits.burst.least`, while nobody asked for any of them. The burst ends when it slows down, when somebody
- *      asks for one, or with `indexLimits.burst.most` documents.
+ * Notices when new documents arrive so fast that it pays to sort their index changes first.
+ *
+ * A collection's indexes are deferred once a burst has added a quarter to its documents, and at least
+ * `indexLimits.burst.least`, while no query has needed them. The burst ends when it slows down, when a query needs one
+ * of them, or at `indexLimits.burst.most` documents.
  */
 import { indexLimits } from '../../common/limits/indexes.ts';
 import type { PrefixIndexes } from '../state/indexes/prefix-indexes.ts';

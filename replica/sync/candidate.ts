@@ -12,7 +12,7 @@ export interface Candidate {
 }
 
 /**
- * P45. Whether no other candidate comes first. The order is by more closed logs, then by fewer kept entries, then by
+ * Whether no other candidate comes first. The order is by more closed logs, then by fewer kept entries, then by
  * position, then by origin, so all replicas that see the same candidates agree. The healer's history becomes the new
  * log, so only the others need to keep entries: they append those that the new log lacks.
  */

@@ -1,6 +1,5 @@
 /**
- * Follows the log: applies each entry once, in order, and as a whole. Gossip only says when to read; the log decides
- * (docs/internals/protocol.md).
+ * Follows the log: applies each entry once, in order, and as a whole. Gossip only says when to read; the log decides.
  *
  * Invariant: the head only moves to an entry whose `before` is the head's mark, so the applied entries are a prefix of
  * one history. If an entry from gossip does not fit, the follower reads the log. It stops only because of what it reads
@@ -106,7 +105,7 @@ export class Follower {
     if (theirs.log !== head.log || !isKnown || this.#isBlocked) this.readInBackground();
   }
 
-  /** P93. Whether deltas write to more documents, or longer texts, than one turn should deal with. */
+  /** Whether deltas write to more documents, or longer texts, than one turn should deal with. */
   isLarge(deltas: readonly Delta[]): boolean {
     let documents = 0;
     for (const { operations, conditions } of deltas) documents += Math.max(operations.length, conditions?.length ?? 0);
@@ -187,7 +186,7 @@ export class Follower {
     if (!this.#isFollowing) return false;
     const { turns } = this.#options;
     for (const entry of entries) {
-      // P96
+      // Catching up pauses between entries, so that the process can answer requests meanwhile.
       if (turns.isOver) {
         await turns.later('background');
         if (!this.#isFollowing) return false;

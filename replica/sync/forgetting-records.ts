@@ -1,4 +1,7 @@
-/** X20. What the state says about forgetting. The records are documents, so they outlast the same failures. */
+/**
+ * The requests to forget, and each replica's progress (X28). They are documents, so they reach a replica that was down,
+ * and survive the loss of Redis.
+ */
 import { documentValue, touchPosition } from '../crdt/document.ts';
 import type { Position } from '../crdt/version.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';

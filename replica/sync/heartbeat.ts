@@ -1,4 +1,4 @@
-/** Encodes and decodes heartbeats: JSON, checked on arrival. docs/internals/protocol.md, section "Heartbeats". */
+/** Encodes and decodes heartbeats: JSON, checked on arrival. See docs/internals/formats.md, "Heartbeats". */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';
 import { logLimits } from '../../common/limits/log.ts';
@@ -19,15 +19,15 @@ export interface Heartbeat {
   readonly unsent: number;
   /** A generation that the sender could not load. */
   readonly missingGeneration: GenerationName | undefined;
-  /** N12. The generation that the sender is loading from a bucket. */
+  /** The generation that the sender is loading from a bucket. */
   readonly loadingGeneration?: GenerationName | undefined;
   /** P83. The formats that the sender's version reads. */
   readonly reads: FormatRange;
   /** The version of the sender's package, for operators; undefined if it names none. */
   readonly release?: string | undefined;
-  /** N4. The address of the bucket in which the sender wants the snapshots; undefined for Redis. */
+  /** The address of the bucket in which the sender wants the snapshots; undefined for Redis. */
   readonly snapshotStore?: string | undefined;
-  /** X30. The newest request to forget that the sender has done, and what holds up its work. */
+  /** The newest request to forget that the sender has done, and what holds up its work. */
   readonly forgotten?: number | undefined;
   readonly forgettingProblem?: string | undefined;
   /** True in the last heartbeat before the process stops. */

@@ -1,4 +1,7 @@
-/** Builds the indexes that a prefix lacks (P91), and settles all, in short turns, while it is read and written to. */
+/**
+ * Builds the indexes that a prefix lacks, and applies the pending changes of all indexes. It works in short turns,
+ * while the prefix is read and written.
+ */
 
 import type { Logger } from '../../common/logger.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -93,7 +96,7 @@ export class IndexBuilder implements IndexBuilds {
     this.#waits.keepOnly(({ collection, path }) => indexes.hurry(collection, path));
   }
 
-  /** Q80. Settles many pending changes in short turns, so that no reader has to in one. */
+  /** Applies many pending index changes over short turns, so that no query has to apply them in one. */
   keepSettled({ indexes: { store } }: PrefixDocuments): void {
     if (this.#isSettling || store.pendingCount < manyPending) return;
     this.#isSettling = true;

@@ -1,4 +1,4 @@
-/** Q101. The unfinished indexes that readers wait for. All readers of an index share one promise and one time limit. */
+/** The unfinished indexes that readers wait for. All readers of an index share one promise and one time limit. */
 import { indexLimits } from '../../common/limits/indexes.ts';
 import type { Timers } from '../environment/timers.ts';
 import { textOfName } from '../query/indexes/index-shape.ts';

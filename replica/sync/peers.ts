@@ -107,9 +107,7 @@ export class Peers {
     return [...this.#peers.values()].some(({ heartbeat }) => heartbeat.head !== undefined);
   }
 
-  /**
-   * P45. The peers whose last heartbeats say that they may heal. A silent peer may have stopped, so it does not count.
-   */
+  /** The peers whose last heartbeats say that they may heal. A silent peer may have stopped, so it does not count. */
   healers(): readonly Candidate[] {
     const oldest = this.#options.timers.now() - heartbeatsHeard * this.#options.heartbeatMilliseconds;
     return [...this.#peers.values()]
@@ -129,17 +127,17 @@ export class Peers {
     return [...this.#reads].filter(([, { reads }]) => format < reads[0] || reads[1] < format).map(([origin]) => origin);
   }
 
-  /** N4. Whether all running replicas want the snapshots in a bucket; in Redis if the address is undefined. */
+  /** Whether all running replicas want the snapshots in a bucket; in Redis if the address is undefined. */
   allStoreIn(address: string | undefined): boolean {
     return [...this.#peers.values()].every(({ heartbeat }) => heartbeat.snapshotStore === address);
   }
 
-  /** N12. The generations that running replicas are loading. */
+  /** The generations that running replicas are loading. */
   get loadingGenerations(): readonly GenerationName[] {
     return [...this.#peers.values()].flatMap(({ heartbeat }) => heartbeat.loadingGeneration ?? []);
   }
 
-  /** P45. This replica as a candidate, as its heartbeat describes it to the others. */
+  /** This replica as a candidate, as its heartbeat describes it to the others. */
   get ownCandidate(): Candidate {
     return candidateOf(this.#options.host.heartbeat);
   }
@@ -182,7 +180,7 @@ export class Peers {
     const oldest = now - logLimits.silentHeartbeats * this.#options.heartbeatMilliseconds;
     let gone = false;
     for (const [origin, peer] of this.#peers) {
-      // S52
+      // A time from a clock that was ahead is corrected, or a dead peer would count as alive until then.
       if (peer.lastSeenAtMilliseconds > now) this.#peers.set(origin, { ...peer, lastSeenAtMilliseconds: now });
       if (peer.lastSeenAtMilliseconds >= oldest) continue;
       this.#peers.delete(origin);

@@ -1,9 +1,8 @@
 /**
- * Writes the prefix to its table, in the background and always a little behind: what was put in place since the last
- * time goes with the head that it belongs to, in one step; and the newest entries of the log with it, so that what was
- * applied can still be handed on after a restart. docs/internals/protocol.md, P33.
- * A prefix that was loaded from the site comes in parts first, and counts only with the last of them; until then the
- * table before it does.
+ * Writes the checkpoint (P33), in the background and always a little behind. The documents that changed since the last
+ * time go to the table in one step, with their head and the newest entries of the log, so that these can still be
+ * appended again after a restart. A prefix that was loaded from the site is written in parts. It counts only with the
+ * last of them, and until then the previous table does.
  */
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { snapshotLimits } from '../../common/limits/snapshots.ts';
@@ -54,7 +53,7 @@ export class TableWriter {
   #keysFrom = 0;
   /** Whether all else of the prefix is in the table. */
   #isWhole = false;
-  /** P92. Whether a document in the table turned out to be damaged. */
+  /** Whether a document in the table turned out to be damaged. */
   #isDamaged = false;
   /** Each runs once the table has everything that was applied when it was given. */
   #onceKept: (() => void)[] = [];
@@ -100,13 +99,16 @@ export class TableWriter {
       raised: (origin, number) => this.#changedOrigins.set(origin, number),
     });
     if (!isWhole) this.#writeAllInTurn(prefix);
-    // P92. Beside a site, the start has looked for damage.
+    // An embedded site looks for damage in the background. A replica with Redis has done so at its start.
     else if (!this.#options.tables.keepEntries) void this.#check(prefix);
     this.indexBuilder.begin(prefix.documents);
     this.#schedule();
   }
 
-  /** Q84. The further the table is behind, the longer its turns: large writes would otherwise leave it too few. */
+  /**
+   * Gives the checkpoint longer turns the further it is behind. Large writes would otherwise leave it too little time,
+   * and fill the memory.
+   */
   #hurry(): void {
     const behind = (this.#prefix?.documents.changedCount ?? 0) + this.#writing;
     this.#options.turns.haste = Math.min(
@@ -161,7 +163,7 @@ export class TableWriter {
     });
   }
 
-  /** P28. Deletes old removals, in short turns. */
+  /** Deletes old removals, in short turns. */
   async #sweep(): Promise<void> {
     const prefix = this.#prefix;
     if (prefix === undefined || !this.#isWhole) return;
@@ -176,7 +178,7 @@ export class TableWriter {
     }
   }
 
-  /** P92. Looks for damage in what others wrote, in short turns. */
+  /** Looks for damage in the records that earlier processes wrote, in short turns. */
   async #check(prefix: Prefix): Promise<void> {
     const { turns, logger } = this.#options;
     const steps = prefix.documents.check();
@@ -294,7 +296,7 @@ export class TableWriter {
     for (const work of onceKept) work();
   }
 
-  /** Q80. What is still pending afterwards is settled in one turn. */
+  /** Applies the pending index changes in steps. Any that are still pending afterwards are applied in one turn. */
   async #settleIndexes({ documents }: Prefix): Promise<void> {
     const { store } = documents.indexes;
     for (let round = 0; round < settlingRounds && store.pendingCount > turnLimits.keysPerTurn; round += 1)

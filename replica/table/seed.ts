@@ -1,4 +1,7 @@
-/** The port by which a starting replica gets the table of another. docs/internals/protocol.md, P101 to P103. */
+/**
+ * The port by which a starting replica gets a copy of another's table. A failed start from a copy changes nothing, and
+ * the replica then loads the snapshot.
+ */
 import type { Head } from '../crdt/version.ts';
 import type { LoadedTable } from './table.ts';
 

@@ -1,7 +1,6 @@
 /**
  * The port of documents at rest, and of their indexes: the state of a log up to a position, as bytes in a table that a
- * replica reads in the same turn.
- * Held by the contract suite replica/contracts/table.ts. docs/internals/protocol.md, P33.
+ * replica reads in the same turn. Held by the contract suite replica/contracts/table.ts (P33).
  */
 
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
@@ -27,7 +26,7 @@ export interface RecordsByDocument<Content> {
  * settled. The bytes that `get` and `indexRecord` return are valid until the next read of any table.
  */
 export interface DocumentTable extends RecordsByDocument<Uint8Array> {
-  /** P28. */
+  /** The records of recently removed documents, which tell a returning client what to delete. */
   readonly removals: RecordsByDocument<RemovedDocument>;
   /**
    * States of the documents that come after an id, encoded, in the order of `ids`: so many that they reach a
@@ -75,10 +74,10 @@ export interface Tables {
    * nobody's any more.
    */
   begin(): DocumentTable;
-  /** X27. The request of the last `forget`; 0 if a table was begun since. Absent if `forget` is. */
+  /** The request of the last `forget`; 0 if a table was begun since. Absent if `forget` is. */
   readonly forgotten?: number;
   /**
-   * X25. Drops the entries up to a position, a table that is not whole, and the bytes of all that was deleted. Absent
+   * Drops the entries up to a position, a table that is not whole, and the bytes of all that was deleted. Absent
    * if the tables keep no such bytes.
    * @throws {StoreUnavailableError}
    */
@@ -91,7 +90,7 @@ export interface LoadedTable extends Omit<TableEnd, 'keptFrom'> {
   readonly origins: ReadonlyMap<Origin, number>;
   /** The newest of the log, as far as they are kept, rising. */
   readonly runs: readonly TableRun[];
-  /** P88. In the order of their numbers. */
+  /** The blocks of idempotency keys (P88), in the order of their numbers. */
   readonly keys: Iterable<StoredKeyBlock>;
 }
 
@@ -147,10 +146,10 @@ export interface TableEnd {
   /** Entries that end at or before this position need not be kept any more. */
   readonly keptFrom: Position;
   /**
-   * P92. The newest format of documents that the writer of the table knows. Undefined if it may have documents that do
+   * The newest format of documents that the writer of the table knows. Undefined if it may have documents that do
    * not decode: whoever loads it reads all of them first.
    */
   readonly documentFormat?: number | undefined;
-  /** P28. The newest time in the log. Earlier versions do not write it. */
+  /** The newest time in the log. Earlier versions do not write it. */
   readonly newestTime?: Time | undefined;
 }

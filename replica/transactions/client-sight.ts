@@ -1,6 +1,4 @@
-/**
- * Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier".
- */
+/** Tells what the client of a backdated write had seen. */
 
 import { operationLimits } from '../../common/limits/operations.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
@@ -65,7 +63,7 @@ export class ClientSight implements MissedRemovals {
     this.#write.onRead?.(collection, id);
   }
 
-  /** W2. The time and the client of the entries. The time 0 would make them default data. */
+  /** The time and the client that the write's entries get. The time is never 0, which would make them default data. */
   earlierAt(now: Time): Earlier {
     const { writtenAt, client } = this.#write;
     return { time: writtenAt === undefined ? now : Math.max(1, Math.min(timeAt(writtenAt), now)), client };
@@ -81,7 +79,7 @@ export class ClientSight implements MissedRemovals {
     const vacancyOf = (key: string) => this.#vacancyOf(collection, key);
     const arrivals = this.#prefix.removalNotes.arrivalsOf({ collection, id });
     const mayLackOwn = this.#write.isAtLinkedSite === true && this.#write.order !== undefined;
-    // W4. A token shows no evicted document.
+    // A client cannot have seen a document that its replica had evicted, whatever its token says (W4).
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
       const moved = token === undefined ? this.#movedSightOf(given, { collection, id }, state) : undefined;
       const wasShown = isBased ? moved?.has : (stamp: Stamp) => this.#isOlder(stamp);
@@ -133,7 +131,7 @@ export class ClientSight implements MissedRemovals {
     };
   }
 
-  /** X5, V28. Whether the client knew of a transaction that has removed or erased a document. */
+  /** X5. Whether the client knew of a transaction that has removed or erased a document. */
   hasSeenEnd({ collection, id }: DocumentName, dot: Dot, time: Time): boolean {
     return this.#shows(absenceTokenOf(this.#write, collection, id), dot, time);
   }
@@ -167,7 +165,7 @@ export class ClientSight implements MissedRemovals {
   }
 
   hasMissedErasure(name: DocumentName): boolean {
-    // X4. The commit of an upsert waits for the tombstone.
+    // A requested erasure counts already: the commit of an upsert waits for its tombstone.
     if (awaitsErasure(this.#prefix, name)) return true;
     const tombstone = anyTombstoneOf(this.#prefix, name);
     return tombstone !== undefined && !this.hasSeenEnd(name, tombstone.arrival, tombstone.time);
@@ -186,7 +184,7 @@ export class ClientSight implements MissedRemovals {
     if (!this.#createdAnew.has(keyOf(name))) this.#write.onErased?.(name);
   }
 
-  /** X51. The erasure of a document, or else of its nearest erased owner. */
+  /** The erasure of a document, or else of its nearest erased owner. */
   #erasureOver(first: DocumentName): ErasureMark | undefined {
     if (!this.#prefix.documents.hasErasures) return undefined;
     const staged = this.#staged;
@@ -206,7 +204,10 @@ export class ClientSight implements MissedRemovals {
     return undefined;
   }
 
-  /** V28. Without the removed state, only a removal that is later than the write counts as missed. */
+  /**
+   * Whether the client has missed another client's removal of a document. If the removed state is unknown, only a
+   * removal that is later than the write counts as missed.
+   */
   missedRemovalOf(name: DocumentName, subject: string | undefined): MissedRemoval {
     const { collection, id } = name;
     const mayHaveShown = isSynced(this.#write, collection) || shownTokenOf(this.#write, collection, id) !== undefined;
@@ -251,7 +252,10 @@ export class ClientSight implements MissedRemovals {
     return this.#prefix.documents.implied.document(name.collection, name.id, this.#removals.fieldsOf(name, fields));
   }
 
-  /** A24. A write that names its `collections` has a token for each dependent, so its own sight decides. */
+  /**
+   * Whether a dependent has a write at these paths that the client had not seen. A write with `collections` has the
+   * right token for each dependent. Any other write's view is widened by `seen`.
+   */
   hasUnseen(collection: string, id: string, former: FormerState, paths: readonly Path[]): boolean {
     const { collections, seen } = this.#write;
     this.#ofDependents ??= collections === undefined ? this.#widened() : [this];
@@ -300,7 +304,11 @@ export class ClientSight implements MissedRemovals {
     );
   }
 
-  /** M30. Values that the server set for the client have the time of their arrival, which says nothing of its order. */
+  /**
+   * Whether the write's own client wrote an entry (M30). A client that is named only by its user may be several
+   * devices, so its backdated entries count only if they are older. Values that the server set have the time of their
+   * arrival, which says nothing of that order.
+   */
   #isOwn(stamp: Stamp): boolean {
     const { client, isDefaultClient } = this.#write;
     if (client === undefined || !isOfClient(stamp, client)) return false;
@@ -321,7 +329,7 @@ export class ClientSight implements MissedRemovals {
     return millisecondsOf(time) <= (this.#write.writtenAt ?? Number.POSITIVE_INFINITY);
   }
 
-  /** M33. Undefined if recent history does not reach back. A run asks with one position for nearly all documents. */
+  /** Undefined if recent history does not reach back. A run asks with one position for nearly all documents. */
   #stateAt({ log, position }: Context, collection: string, id: string): DocumentState | undefined {
     const { head, recent } = this.#prefix;
     if (log !== head.log) return undefined;
@@ -348,13 +356,13 @@ function withCreation(has: Sight['has'], state: DocumentState | undefined): Sigh
   };
 }
 
-/** M38. Default data that was added to an existing document is nobody's edit, so it counts as seen. */
+/** Default data that was added to an existing document is nobody's edit, so it counts as seen. */
 const isBackfill = ({ isDefault, origin, number }: Stamp, state: DocumentState | undefined): boolean =>
   isDefault && !state?.root.map?.presence.some((creation) => creation.origin === origin && creation.number === number);
 
 /**
- * M35. The position up to which a token's holder had seen a document. Between two pages of `changes`, it has the
- * documents up to the place as they are, and the others as they were when these pages began, or later (L51).
+ * The position up to which a token's holder had seen a document. Between two pages of `changes`, it has the
+ * documents up to the place as they are, and the others as they were when these pages began, or later.
  */
 function seenPosition({ log, position, progress }: Token, id: string, state: DocumentState): Position {
   if (progress?.place === undefined) return position;

@@ -1,4 +1,4 @@
-/** P97. Commits follow each other: while a large one takes several turns of the event loop, later ones wait. */
+/** Commits follow each other: while a large one takes several turns of the event loop, later ones wait. */
 import type { Steps, Turns } from '../environment/turns.ts';
 
 export class CommitLine {

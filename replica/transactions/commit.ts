@@ -41,7 +41,7 @@ export interface Commit {
   hasRun: boolean;
   /** When it first had to wait. */
   since?: number | undefined;
-  /** C25. Why its last run failed, while it waits for that index. */
+  /** Why its last run failed, while it waits for that index. */
   unbuilt?: UnbuiltIndexError | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** C50, C51. The conditions on counters that one run of a transaction collects. */
+/** C50. The conditions on counters that one run of a transaction collects. */
 import type { CounterCondition, Decrement, DocumentName, Minimum } from '../crdt/delta.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { FormerState } from '../state/views.ts';

@@ -1,5 +1,5 @@
 /**
- * C9. Replicas take turns at a document on which their conditions compete. A busy replica builds each transaction on
+ * Replicas take turns at a document on which their conditions compete. A busy replica builds each transaction on
  * its last one, so a peer would never find the document as it read it. But all replicas see the peer's void transaction
  * in the log: it puts its origin in line, and the others hold back until that origin has had its turn.
  *
@@ -49,7 +49,7 @@ export class DocumentTurns {
     const now = this.#timers.now();
     for (const condition of conditions) {
       const line = this.#lines.get(nameOf(condition));
-      // S52. A place that lasts longer than it was given for is from a clock that was ahead.
+      // A place that lasts longer than it was given for is from a clock that was ahead.
       const holds = ({ until, milliseconds }: Place) => until > now && until <= now + milliseconds;
       const [first, place] = [...(line?.places ?? [])].find(([, one]) => holds(one)) ?? [];
       if (line && place && first !== origin) return this.#moved(line, place.until - now);

@@ -89,7 +89,7 @@ export class Drafts extends DocumentMap<Draft> {
         if (operations.length === 0) continue;
         const before = implied.document(collection, id, former);
         const after = implied.document(collection, id, state);
-        // V33. The removal of a missing document changes nothing.
+        // The removal of a missing document changes nothing.
         if (before || after) yield { collection, id, before, after, operations, isRemoved: removed };
       }
   }

@@ -1,4 +1,4 @@
-/** What a commit does about erased documents. docs/internals/erasure.md. */
+/** What a commit does about erased documents. */
 
 import { DocumentNotFoundError } from '../../common/errors.ts';
 import { erasureLimits } from '../../common/limits/erasure.ts';
@@ -61,7 +61,7 @@ export class ErasedWrites {
     this.#ownersOf = ownersOf;
   }
 
-  /** X4. Postpones a run that creates a document that the job is about to erase. */
+  /** Postpones a run that creates a document that the job is about to erase. */
   *awaitErasures(written: Written): Steps<void> {
     for (const touched of written) {
       yield;
@@ -121,7 +121,7 @@ export class ErasedWrites {
     return kept;
   }
 
-  /** X10. Tells the hub which of its tombstones a write of this spoke has seen. */
+  /** Tells the hub which of its tombstones a write of this spoke has seen. */
   *withSeenTombstones(written: Written, observed: Numbers): Steps<Numbers> {
     const numbers = new Map(observed);
     yield* each(written, ({ collection, id }) => {

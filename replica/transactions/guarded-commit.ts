@@ -1,4 +1,9 @@
-/** C51, C52. Shows the runs of one commit to the guard of counters, and lets them build on undecided decrements. */
+/**
+ * Shows the runs of one commit to the guard of counters, and lets them build on undecided decrements.
+ *
+ * A decrement sees this replica's undecided decrements of the same document, and is void if the previous one is.
+ * Otherwise each sale of an item would wait for a round trip to the log.
+ */
 import type { CounterGuard, DraftedDocument, GuardedRun } from '../counter-guard.ts';
 import { isCounterCondition, isTooCoarseForLog, minimumForLog } from '../crdt/counter-conditions.ts';
 import type { Condition, Minimum } from '../crdt/delta.ts';

@@ -1,4 +1,4 @@
-/** S33, S60, S63, W97. What a commit records at a hub. */
+/** S60. What a commit records at a hub. */
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentName, DocumentOperations, Idempotency } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';

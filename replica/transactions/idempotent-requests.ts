@@ -1,6 +1,7 @@
 /**
- * Requests with idempotency keys: of all with one key, the first transaction in the log counts, and the others are
- * answered with its results. docs/internals/protocol.md, P89.
+ * Requests with idempotency keys. Of all with one key, the first transaction in the log takes effect (M26), and the
+ * others are answered with its recorded ids and the present contents of those documents. A replica runs one request
+ * with a key at a time.
  */
 import {
   IdempotencyExpiredError,
@@ -55,7 +56,7 @@ export class IdempotentRequests implements StateWatcher {
    * @returns the transaction that counts for the key; if this replica knows none, a claim, which the
    *   caller must release
    * @throws {IdempotencyMismatchError} @throws {OutcomeUnknownError}
-   * @throws {IdempotencyExpiredError} W30: an earlier attempt may have counted, under a key that is forgotten
+   * @throws {IdempotencyExpiredError} an earlier attempt may have been committed, under a key that is forgotten
    */
   async claim(asked: IdempotencyKey): Promise<KeyedTransaction | Claim> {
     for (;;) {
@@ -70,7 +71,7 @@ export class IdempotentRequests implements StateWatcher {
     return this.#begin(asked);
   }
 
-  /** W30, S61. Whether this site knows each key that it, or its hub, has committed after a stamp was taken. */
+  /** Whether this site knows each key that it, or its hub, has committed after a stamp was taken. */
   reachBackTo(stamp: number): boolean {
     const { prefix } = this.#options.state;
     if (!prefix.idempotencyKeys.reachBackTo(stamp)) return false;
@@ -109,7 +110,7 @@ export class IdempotentRequests implements StateWatcher {
     const counted =
       this.#running.get(key)?.counted ??
       (idempotencyKeys.has(asked) ? idempotencyKeys.find(key) : undefined) ??
-      // S84. A refresh may have brought the hub's run of the request since this one began.
+      // A refresh may have brought the hub's run of the request since this one began.
       (prefix.hub.settings.voidsSecondRuns && recordedRequest(prefix, key));
     return counted && this.#checked(counted, asked);
   }

@@ -1,4 +1,7 @@
-/** V3. Tells devices which of their operations readers see. */
+/**
+ * Reports when the transaction of an idempotency key becomes visible, so that a sync can tell its device which
+ * operations a version includes.
+ */
 import type { Delta } from '../crdt/delta.ts';
 import type { KeyListener, ShownKeys } from '../replica.ts';
 import { hubRequestIn, hubRequestsCollection } from '../sites/requests/request-records.ts';

@@ -1,4 +1,4 @@
-/** V28. What a replica still knows of the last removal of a document. Serves one run of a transaction. */
+/** What a replica still knows of the last removal of a document. Serves one run of a transaction. */
 import type { DocumentName } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -28,7 +28,7 @@ export class LastRemovals {
     this.#staged = staged;
   }
 
-  /** Undefined if the document exists, never did, or was removed too long ago (P28). */
+  /** Undefined if the document exists, never did, or was removed too long ago. */
   stampOf({ collection, id }: DocumentName): (Dot & { readonly time: Time }) | undefined {
     if (documentExists(this.#staged.state(collection, id))) return undefined;
     const unlogged = this.#staged.lastRemoval(collection, id);
@@ -46,7 +46,7 @@ export class LastRemovals {
   }
 
   /**
-   * V30. Some top-level fields of a removed document, from the history of the fields that rules read (Q42). That
+   * V30. Some top-level fields of a removed document, from the history of the fields that rules read. That
    * history outlasts a restart. Undefined if it lacks the removal, or one of the fields.
    */
   fieldsOf({ collection, id }: DocumentName, fields: readonly string[]): DocumentState | undefined {

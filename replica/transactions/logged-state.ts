@@ -47,7 +47,7 @@ export class LoggedState {
     return shared.includes(collection) && !adopting.includes(collection);
   }
 
-  /** C25. Has an index built next. @returns false if it is whole, or is not being built */
+  /** Has an index built next. @returns false if it is whole, or is not being built */
   hurry({ collection, path }: IndexedPath): boolean {
     return this.#state.prefix.documents.indexes.hurry(collection, path);
   }
@@ -58,7 +58,7 @@ export class LoggedState {
   }
 
   /**
-   * C24. Whether a write is the document's last in the log, at a position that a token shows. The token may be ahead of
+   * Whether a write is the document's last in the log, at a position that a token shows. The token may be ahead of
    * this replica: a write in between fails the transaction's condition, and is judged in the next run.
    * @throws {TokenUnreachableError}
    */

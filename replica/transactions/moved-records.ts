@@ -1,4 +1,4 @@
-/** W97. Records what the user of a moved device had seen, so that the hub can replace what this site still lacks. */
+/** Records what the user of a moved device had seen, so that the hub can replace what this site still lacks. */
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentOperations, DotName, Numbers } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';

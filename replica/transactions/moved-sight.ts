@@ -1,6 +1,7 @@
 /**
- * W95, W96. Tells what the user of a device had seen, if the device got its token from another of the linked sites.
- * The positions in such a token are not those of this site's log.
+ * Works out what the user of a device had seen, if the device got its token from a linked site. The positions in such a
+ * token are not those of this site's log. Where the token cannot be interpreted, digests of the values that the device
+ * showed take its place.
  */
 import { isAmong } from '../crdt/observed.ts';
 import { recognizedDots } from '../crdt/recognized-dots.ts';

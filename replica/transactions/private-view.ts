@@ -35,7 +35,7 @@ import { type Draft, Drafts, namesOwnOrigin, undoNotAlone } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
 import { RunNotes } from './run-notes.ts';
 
-/** C10. The undecided transactions beside staging, and whether documents that are required show their writes. */
+/** This replica's undecided transactions, and whether a run sees their writes in the documents that it requires. */
 export interface Beside {
   readonly undecided: Undecided;
   readonly mayBuildOn: boolean;

@@ -1,7 +1,7 @@
 /**
- * The requests of a transaction. They run over a private view, and perhaps once more at commit.
- * L66. The documents that a filter selects are found in steps. The run at commit looks only at these, and at what
- * changed since.
+ * The requests of a transaction. They run over a private view, and perhaps once more at the commit. A filter's matches
+ * are found in steps. Other commits wait for the second run, so that tests only these matches, and what has changed
+ * since.
  */
 import { StoreUnavailableError, TidelineError, TransactionConflictError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
@@ -161,7 +161,7 @@ export function* runAgain(transaction: RequestTransaction, view: PrivateView, ba
     return { results, again: same ? undefined : new RecordedTransaction(view, inOrder(results), () => base.close()) };
   } catch (error) {
     if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
-    // C2. The run that sees the newer state is the one that tells a conditional write why it fails.
+    // A conditional write gets the error of the run on the newer state, such as a value that is taken (C2).
     if (view.isConditional || transaction.view.isConditional) throw error;
     throw new TransactionConflictError(
       `what this operation read has changed meanwhile (${error.message}): send it again`,

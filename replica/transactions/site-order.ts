@@ -1,6 +1,10 @@
 /**
- * Tells a commit whether it must wait for the order of the site, and what became of its conditions.
- * docs/internals/protocol.md, C2 and C8 to C10.
+ * Tells a commit whether it must wait for the log to decide earlier conditional transactions, and what became of its
+ * own conditions (C2).
+ *
+ * A transaction sees an undecided write only in a document that it requires, so it is void if that write is, and a
+ * whole chain can go in one append. One that reads such a document in any other way waits until nothing is undecided,
+ * and runs again.
  */
 import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
 import type { Condition } from '../crdt/delta.ts';
@@ -37,8 +41,8 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   }
 
   /**
-   * C8. Conditional transactions have an origin of their own. So no ordinary one has them as its number before, or
-   * counts on from their increments, and it can be journaled while their outcome is unknown.
+   * Conditional transactions have an origin of their own. So no ordinary one follows them in its origin's order or
+   * builds on their increments, and it can be journaled while their outcome is unknown.
    */
   get origin(): Origin {
     this.#origin ??= this.#options.newOrigin();

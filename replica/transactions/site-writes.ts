@@ -52,12 +52,13 @@ export function* writesOf(
     const seen = erased ? yield* erased.withSeenTombstones(written, atSpoke) : atSpoke;
     return { operations, observed: forIntake(seen, token, requested, written, prefix) };
   }
-  // H43. Only a delta with such numbers leaves its causal context in its versions.
+  // A disconnected replica records its head in `observed`, because only then does the history keep the write's causal
+  // context for undos.
   const recordsHead = !earlier && order.isCutOff && prefix.events.sinks.has(historySink);
   return { operations, observed: recordsHead ? recordOfHead(view.origin, prefix.head) : token };
 }
 
-/** S63, W97. Adds to a spoke's `observed` numbers what the hub needs if the device has also written at another site. */
+/** Adds to a spoke's `observed` numbers what the hub needs if the device has also written at another site. */
 function forIntake(
   seen: Numbers,
   undoToken: Numbers | undefined,
@@ -71,14 +72,20 @@ function forIntake(
   return basis ? new Map([...observed, ...basis]) : observed;
 }
 
-/** S63. An undo has the client's name, but names the entries that it drops by itself. */
+/**
+ * The place of a write in its client's queue, for the hub. An undo needs none: it lists the entries that it drops by
+ * itself.
+ */
 function orderedWriteOf(earlier: EarlierWrite | undefined, view: PrivateView): OrderedWrite | undefined {
   const { client, order } = earlier ?? {};
   if (client === undefined || order === undefined || view.undoes !== undefined) return undefined;
   return { client, order };
 }
 
-/** H43, H45. Undefined if the write's time shows that its client saw all its documents, or if no position tells. */
+/**
+ * The token that a backdated write records, so that an undo can tell what its client had seen. Undefined if the write's
+ * time shows that the client saw all its documents, or if no position tells.
+ */
 function tokenForUndos(
   { state, standing, order }: Pick<WritingSite, 'state' | 'standing' | 'order'>,
   view: PrivateView,
@@ -106,7 +113,8 @@ function tokenForUndos(
   // The write may cross a mistake or an undo that this replica lacks.
   const mayCross = isAtSpoke || order.isCutOff || removes;
   if (!(mayCross || crossed.length > 0) || !crossed.every(isBased)) return undefined;
-  // S19. The token of an event may name more of the hub than it shows. Devices name their collections.
+  // The token of a subscription's event may name more of the hub's state than it shows (S19). Tokens of `changes` and
+  // of devices are exact.
   const isExactAtHub = token.progress !== undefined || earlier.collections !== undefined || crossed.length === 0;
   return recordOfToken(view.origin, isExactAtHub ? token : { ...token, spoke: undefined });
 }

@@ -27,7 +27,8 @@ export class SizeCheck {
   readonly #tally = new Tally();
 
   /**
-   * S7. For a write that another site has answered. It may merge to twice the limits, if it fits by itself.
+   * Checks a write that another site has already answered (S7). The merged document may reach twice the limits, if the
+   * write fits by itself.
    * @throws {PayloadTooLargeError}
    */
   addMerged(collection: string, id: string, change: Change, alone: () => DocumentState | undefined): void {
@@ -37,7 +38,7 @@ export class SizeCheck {
   }
 
   /**
-   * M25. Concurrent writes may merge to a document above the limits, and the first release stored such documents. They
+   * Concurrent writes may merge to a document above the limits, and the first release stored such documents. They
    * still take small writes.
    * @throws {PayloadTooLargeError}
    */

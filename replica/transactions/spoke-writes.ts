@@ -1,4 +1,4 @@
-/** S3, S4. What a commit checks and records at a spoke. */
+/** S3. What a commit checks and records at a spoke. */
 
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { siteLimits } from '../../common/limits/linked-sites.ts';
@@ -40,13 +40,14 @@ export function* observedAtSpoke(
   const writer = new ObservingWriter(origin, number, time);
   for (const touched of judgedOperations) {
     const former = view.formerOf(touched.collection, touched.id);
-    // H35. The last write may have left no entry to drop. The client of an earlier write may not have seen it.
+    // The document's last write is recorded as seen even if it left no entry to drop, as undos need that (H35). The
+    // client of a backdated write may not have seen it.
     if (documentExists(former) && !isEarlier) writer.covers(former.lastStamp);
     const filter = filterOf(hub.settings, touched.collection);
     const state = former || filter ? applyOperations(former, touched.operations, writer) : undefined;
-    // S7
+    // A write that the hub would refuse (S7) is rejected here at once.
     const judged = filter && storedDocument(touched.collection, touched.id, documentExists(former) ? former : state);
-    // S41. A shadow shows that the hub has this id outside the scope.
+    // A shadow shows that the hub has this id outside the scope.
     const isTaken = () =>
       !documentExists(former) && documentExists(logged.state(shadowsOf(touched.collection), touched.id));
     if (judged && (!filter.isMatch(judged) || isTaken()))
@@ -62,7 +63,7 @@ function checkRoom(hub: HubRecords, origin: Origin, written: readonly DocumentOp
   const { name, adopting } = hub.settings;
   if (spokeOf(origin) !== name)
     throw new StoreUnavailableError(`this site is the spoke ${name}, but this replica does not run as one of it`);
-  // S16. The backlog shrinks only after the adoption, so a limit would stop it for good.
+  // The backlog shrinks only after the adoption, so a limit would stop it for good.
   if (written.every(({ collection }) => adopting.includes(collection))) return;
   if (hub.unsettledBytes > siteLimits.backlogBytes || hub.newest - hub.settled >= siteLimits.backlogTransactions)
     throw new StoreUnavailableError('too many writes wait for the hub', { retry: 'same' });

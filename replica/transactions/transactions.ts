@@ -1,6 +1,6 @@
 /**
  * Begins and commits transactions. If staging has changed since the beginning, commit runs the requests once more. It
- * makes the delta of that version, and then awaits the answer. A large transaction takes several turns for that (P97).
+ * makes the delta of that version, and then awaits the answer. A large transaction takes several turns for that.
  */
 
 import { OutcomeUnknownError, PayloadTooLargeError, TransactionConflictError } from '../../common/errors.ts';
@@ -86,7 +86,7 @@ export class Transactions {
     );
   }
 
-  /** P89. Begins a transaction, or returns the results of the one that counts for the key. */
+  /** Begins a transaction, or returns the results of the one that has taken effect for the idempotency key. */
   async beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed> {
     const claimed = await this.#options.idempotent.claim(key);
     return 'release' in claimed ? this.begin(earlier, claimed) : this.#replay(claimed);
@@ -196,7 +196,7 @@ export class Transactions {
   }
 
   /**
-   * P97. What the log brings meanwhile is concurrent with the transaction, as if it had come just after the commit.
+   * What the log brings meanwhile is concurrent with the transaction, as if it had come just after the commit.
    * @returns undefined if something that the transaction saw was taken back or decided meanwhile
    */
   *#tryToPrepare(commit: Commit): Steps<Attempt> {
@@ -221,7 +221,7 @@ export class Transactions {
     }
   }
 
-  /** C25. Undefined if the commit lacks no index. */
+  /** Waits for an index that the last run needed. Undefined if it lacked none. */
   #waitForIndex(commit: Commit): Promise<void> | undefined {
     const { state, timers } = this.#options;
     const index = commit.unbuilt?.index;
@@ -261,7 +261,8 @@ export class Transactions {
       if (this.#isLarge(view)) yield* judging;
       else atOnce(judging);
       const staged = yield* this.#staged(commit, { view, results, origin, context, head });
-      // C10. Only the log can tell whether what was built on holds.
+      // A run that missed an undecided write, or saw one and wrote nothing, has no condition that the log could test.
+      // It waits, and runs again.
       const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
       const waited =
         (commit.conditions && order.waitToStage(commit.conditions)) ??

@@ -1,4 +1,4 @@
-/** W1. Chooses among the tokens of an earlier write. A device may have seen each document at another time. */
+/** Chooses among the tokens of a backdated write (W1). A device may have seen each document at another time. */
 import type { Token } from '../names/causality-token.ts';
 import type { EarlierWrite } from '../transaction.ts';
 
@@ -16,7 +16,7 @@ export function collectionTokenOf(write: EarlierWrite, collection: string): Toke
 }
 
 /**
- * V28. The token up to which the client can know that a document is gone. The answer that showed the document cannot
+ * The token up to which the client can know that a document is gone. The answer that showed the document cannot
  * tell of its removal, but a later answer can. A client that was merely online has learned nothing.
  */
 export function absenceTokenOf(write: EarlierWrite, collection: string, id: string): Token | undefined {

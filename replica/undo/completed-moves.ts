@@ -1,4 +1,7 @@
-/** H47. The completion of a late removal (D43) is a part of that removal. docs/internals/undo.md */
+/**
+ * If `migrate` had moved a value before its removal arrived, a further transaction has removed the moved value (D43).
+ * An undo treats that completion as a part of the removal.
+ */
 import { isMoved } from '../crdt/backfill.ts';
 import type { Intent } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -19,7 +22,7 @@ import { type MaybeNode, removalOf, typeOf } from './restoration.ts';
 
 type LoggedMove = CompletedMove & { readonly completion: DocumentVersion };
 
-/** D48. What is left of a sum. */
+/** The value of a field into which `migrate` had added a moved value, without that value. */
 export interface Remainder {
   readonly path: Path;
   readonly value: Value;
@@ -42,7 +45,10 @@ export function completing({ removal, source, taken }: CompletedMove, root: Mayb
   return [{ observed: [], kind: 'remove', path: [...source, completionPrefix + removal], floors: [] }, ...removals];
 }
 
-/** Undefined for a completion of H35, and if another replica's completion had taken all. */
+/**
+ * The moved values that a completion has removed. Undefined if it completes a removal that missed an undo (H35), or if
+ * another replica's completion had taken all.
+ */
 export function moveIn(completion: DocumentVersion): LoggedMove | undefined {
   const [name = [], ...paths] = completion.writes.filter(({ kind }) => kind === 'remove').map(({ path }) => path);
   const key = name.at(-1);
@@ -101,7 +107,7 @@ export function* withMoves(version: ReorderedVersion, lineages: Lineages): Steps
   };
 }
 
-/** D48. A sum is a top-level field. */
+/** Adds what a completion has left of the fields into which values were added. Those are top-level fields. */
 function withRemainders(state: DocumentState, { completion }: LoggedMove): DocumentState {
   const root = completion.stateAfter()?.root;
   const map = state.root.map?.copy();
@@ -119,14 +125,14 @@ export function otherPlaces({ kind, path }: Write, { source, taken }: CompletedM
   return taken.some(reaches) ? [source] : [];
 }
 
-/** The keypaths at which the hub may have completed a spoke's removal. A refresh does not tell (S30). */
+/** The keypaths at which the hub may have completed a spoke's removal. A refresh does not tell. */
 export function leftToHub(version: ReorderedVersion): readonly Path[] {
   const removals = version.sight()?.removals ?? [];
   if (removals.length === 0) return [];
   const before = version.stateBefore()?.root;
   const movedIn = (root: MaybeNode) => liveEntries(root, []).filter(({ stamp }) => isMoved(stamp));
   const moved = movedIn(before);
-  // D42. A spoke with the function takes the moved values itself.
+  // A spoke that has `migrate` removes the moved values itself.
   if (moved.length === 0 || movedIn(version.stateAfter()?.root).length < moved.length) return [];
   const dots = distinctDots(moved.map(({ stamp }) => stamp));
   const fields = new Set(moved.map(({ path }) => path[0]));

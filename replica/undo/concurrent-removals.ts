@@ -1,4 +1,9 @@
-/** H35. Finds the removals and the undos of a document that had not seen each other. */
+/**
+ * H35. Finds the removals and the undos of a document that had not seen each other.
+ *
+ * Known limit: if a reset had seen neither an increment nor the opposite increment that undid it, both survive, and the
+ * field stays as a counter with the value 0.
+ */
 
 import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
@@ -176,7 +181,7 @@ function isSeenByClient(
   if (isAmong(replaced, stamp)) return true;
   // H24. A client may have seen only some entries of an undo.
   if (isRestored(stamp)) return false;
-  // H45. No operation names a mistake that has left no entry, or the value that it took.
+  // The recorded token shows what no operation can list: a mistake that has left no entry, or the value that it took.
   if (isShownByToken(writer, stamp)) return true;
   const { client, time = 0 } = writer.earlier ?? {};
   // W1. A client has seen its own former writes.
@@ -195,12 +200,12 @@ const isSecondRemoval = ({ undo, undone }: Pair): boolean => isGone(undone) && i
 /** What a spoke has restored though the hub had removed it before the mistake arrived. */
 function* withoutOriginals(versions: Versions, pairs: readonly Pair[], hadOriginal?: HadOriginal): Steps<Completion> {
   const leftovers = new Leftovers({ path: [], floors: [], covers: () => false, hadOriginal });
-  // H36. If two sites have removed a document, it comes back once both have undone that.
+  // If two sites have removed a document, it comes back once both have undone that.
   const isReleased = (second: DocumentVersion) =>
     isGone(second) && pairs.some((first) => encloses(first, second) && !isGone(first.undone));
   const lineages = new Lineages(versions);
   for (const { undo, undone } of pairs.filter(isOfSpoke)) {
-    // H47. These originals had only moved, and the mistake's completion has taken them.
+    // These originals had only moved, and the mistake's completion has taken them.
     const moves = (yield* movesOf(undone, lineages)).filter(({ completion }) => completion.number < undo.number);
     const spared = moves.map(({ source }) => source);
     if (!isReleased(undone)) leftovers.add(undo, undone, spared);

@@ -1,7 +1,10 @@
 /**
- * Decides what an undo writes to one document.
- * H20. A node gets its former content unless somebody who had seen the transaction has written it since.
- * H22. The history tells of logged writes. Staged and journaled writes show as a difference from the logged document.
+ * Decides what an undo writes to one document. The aim is the state that would exist if the undone transaction, the
+ * mistake, had never happened (H24).
+ *
+ * A node gets its former content unless somebody who had seen the mistake has written it since, and so may rely on it.
+ * An increment is undone by the opposite increment, so later ones stay. The history tells of logged writes. Staged and
+ * journaled writes show as a difference from the logged document.
  */
 
 import { millisecondsOf } from '../crdt/clock.ts';
@@ -51,7 +54,10 @@ export type SkipReason =
   | 'CONFLICT'
   | 'UNCERTAIN';
 
-/** H21. Puts the undo of a write that changed no value into the history. That write would hold up other undos. */
+/**
+ * An operation that drops nothing, by which the history records the undo of a write that changed no value. That write
+ * would otherwise keep blocking other undos.
+ */
 const emptyChange: Change = {
   path: [emptyUndoKey],
   wanted: undefined,
@@ -107,7 +113,7 @@ export class DocumentUndo {
     this.#missedRemovals = new MissedRemovals(this.version, lineages.versions);
     yield* this.#plan(lineages, isAlone);
     if (this.#isEmpty) return;
-    // H46
+    // Where it is unknown what a concurrent writer had seen, the undo reports the field instead of guessing.
     const listed = new Set(this.skipped.map(({ path }) => formatKeypath(path)));
     for (const path of [...this.#merges.uncertain, ...this.#missedRemovals.uncertain])
       if (!listed.has(formatKeypath(path))) this.#leave(path, 'UNCERTAIN');
@@ -152,7 +158,10 @@ export class DocumentUndo {
     return this.version.documentOf(draft.state);
   }
 
-  /** H34. Whether a conflict may be of a later write to the keypaths in doubt, which an earlier undo had not seen. */
+  /**
+   * Whether a conflict may come from a later write to the keypaths in doubt, which an earlier undo had not seen. No
+   * versions may be skipped then.
+   */
   #hasNewRival(): boolean {
     const after = storedRoot(this.after);
     const present = this.present && asStored(this.present).state;
@@ -174,7 +183,7 @@ export class DocumentUndo {
     return true;
   }
 
-  /** D31. Whether the transaction wrote a field only to bring it up to date. */
+  /** Whether the transaction wrote a field only to migrate it. */
   isBackfilled([key]: Path): boolean {
     this.#backfilled ??= backfilledFields(this.version, this.#server);
     return this.#backfilled.has(key);
@@ -273,7 +282,7 @@ export class DocumentUndo {
     else this.#replace(path, nodes.before, by);
   }
 
-  /** H42. What a migration has computed from the transaction's values goes with them. */
+  /** What a migration has computed from the transaction's values goes with them. */
   #revertDerived(roots: Nodes): void {
     const migrated = { before: this.#server.migrated(this.before), after: this.#server.migrated(this.after) };
     if (migrated.before === roots.before && migrated.after === roots.after) return;
@@ -305,7 +314,7 @@ export class DocumentUndo {
   }
 
   /**
-   * D19. An implied map or set is there even while it stores nothing, so it comes back member by member.
+   * An implied map or set is there even while it stores nothing, so it comes back member by member.
    * @returns false if the keypath has no such map
    */
   #revertImplied(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): boolean {
@@ -325,7 +334,7 @@ export class DocumentUndo {
     return true;
   }
 
-  /** H37. A removed map comes back member by member if others have only removed some of its members since. */
+  /** A removed map comes back member by member if others have only removed some of its members since. */
   #isDivided(path: Path, present: MaybeNode): boolean {
     const later = this.#later;
     if (later === undefined || later.isReplaced(path)) return false;
@@ -344,7 +353,7 @@ export class DocumentUndo {
     return nodeAt(storedRoot(this.present), path);
   }
 
-  /** H23. A reset has taken the increments away already. */
+  /** Whether the transaction's increments still count, or a reset has taken them away already. */
   #stillCounts(path: Path, after: MaybeNode, present: MaybeNode): boolean {
     const known = this.#later ? nodeAt(this.#later.logged, path) : after;
     const counts = typeOf(known) === 'COUNTER' && countedBetween(known, present) !== undefined;
@@ -352,7 +361,7 @@ export class DocumentUndo {
     return counts && !this.#later?.isReplaced(path);
   }
 
-  /** H26. Brings a removed document back around the writes that were concurrent with its removal. */
+  /** Brings a removed document back around the writes that were concurrent with its removal. */
   #fill(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
     const type = typeOf(before);
     if (type === undefined) return;

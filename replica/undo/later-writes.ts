@@ -27,9 +27,9 @@ interface LaterWrite extends Descent, Write {
 
 /** The later writes of a keypath to which an undo does not yield. */
 export interface Crossing {
-  /** H39. By people who had not seen the version. A sink's increments stay like these. */
+  /** Whether people who had not seen the version have written. A sink's increments count as such writes, and stay. */
   readonly hasEdits: boolean;
-  /** H40. By the server. */
+  /** Whether a sink or a migration has written. */
   readonly hasReactions: boolean;
 }
 
@@ -47,7 +47,7 @@ export class LaterWrites {
   /** By keypath: the writes that replace its whole node, and all writes at it or below. */
   readonly #replacing = new Map<string, LaterWrite[]>();
   readonly #within = new Map<string, LaterWrite[]>();
-  /** H47. By the root of a lineage, the completions that were read so far. */
+  /** By the root of a lineage, the completions that were read so far. */
   readonly #movesByRoot = new Map<string, CompletedMove[]>();
   #inEffect: ReadonlySet<string> = new Set();
   /** The document as the log has it. */
@@ -62,8 +62,9 @@ export class LaterWrites {
   }
 
   /**
-   * H34. An undo that restored a keypath had found no write to it in effect since its transaction.
-   * @param asked if only these keypaths matter, the versions between such a pair are not read
+   * Reads the writes after a version. An undo that restored a keypath had found no write to it in effect since its
+   * transaction.
+   * @param asked if only these keypaths matter, the versions between a transaction and such an undo are not read
    */
   static *since(
     version: ReorderedVersion,
@@ -109,12 +110,12 @@ export class LaterWrites {
     return this.#inEffectAt(path).some((write) => replaces(write, path));
   }
 
-  /** H40. Whether a person has written to the document. */
+  /** Whether a person has written to the document. */
   get isEdited(): boolean {
     return this.#at([]).some((write) => this.#inEffect.has(write.root) && !this.#isReaction(write));
   }
 
-  /** H42. Whether a migration has written a keypath. */
+  /** Whether a migration has written a keypath. */
   isMigrated(path: Path): boolean {
     return this.#inEffectAt(path).some((write) => this.#isBackfill(write));
   }
@@ -143,7 +144,9 @@ export class LaterWrites {
       .filter(({ version }) => !version.isFromHub);
   }
 
-  /** H39. What a node held before the version's older rivals, if these have been undone since. */
+  /**
+   * What a node held before the older writes that were concurrent with the version, if these have been undone since.
+   */
   beforeUndoneRivals(path: Path): MaybeNode {
     let oldest = this.#version;
     for (const { root, isInverse } of this.#inEffectAt(path)) {
@@ -196,7 +199,7 @@ export class LaterWrites {
     return [...above, ...(this.#within.get(keyOf(path)) ?? [])].sort((a, b) => a.number - b.number);
   }
 
-  /** H47. The undo of a late removal cancels the writes of its completion. */
+  /** The undo of a late removal cancels the writes of its completion. */
   #addCompletion(completion: DocumentVersion): void {
     const move = moveIn(completion);
     if (move === undefined || move.removal === this.#own.root) return;
@@ -214,7 +217,10 @@ export class LaterWrites {
   }
 }
 
-/** H34. The keypaths whose values have changed since a version. The next write of each mostly settles that it stays. */
+/**
+ * The keypaths whose values have changed since a version. The next write of each usually proves that the undo must
+ * leave it, so no further versions are read.
+ */
 export class Overwrites {
   readonly #paths = new Map<string, Path>();
   readonly #certain = new Set<string>();
@@ -256,7 +262,7 @@ export class Overwrites {
 function* stayingWrites(version: DocumentVersion, lineages: Lineages): Steps<(write: Write) => boolean> {
   const [anyUndo] = lineages.versions.undosOf(version.transaction);
   if (anyUndo === undefined) return () => version.undoes === undefined && version.author !== completionAuthor;
-  // H47. The undo may have restored the value in another field.
+  // The undo may have restored the value in another field.
   if ((yield* movesOf(version, lineages)).length > 0) return () => false;
   const undo = yield* lineages.onlyUndoOf(version);
   const fields = new Set(undo?.writes.map(({ path }) => path[0]));
@@ -279,7 +285,7 @@ function* passingUndo(
   return isUpdate && hasLeftRival(version, undo, asked) ? undefined : undo;
 }
 
-/** H39. Whether an undo has left entries in the keypaths that others wrote after the undone version. */
+/** Whether an undo has left entries in the keypaths that others wrote after the undone version. */
 function hasLeftRival(version: DocumentVersion, undo: DocumentVersion, asked: readonly Write[]): boolean {
   const sight = new WriterSight(undo);
   const undone = new WriterSight(version);
@@ -299,7 +305,7 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
   return kind === 'updated' && asked.every(isReached);
 }
 
-/** H38. A removal that has left a version's entries had not seen it. Its completion takes what the undo restores. */
+/** A removal that has left a version's entries had not seen it. Its completion takes what the undo restores. */
 function withoutMissed(later: DocumentVersion, version: DocumentVersion): readonly Write[] {
   const dot = version.stateAfter()?.lastStamp;
   const left = later.stateAfter()?.root;
@@ -309,7 +315,7 @@ function withoutMissed(later: DocumentVersion, version: DocumentVersion): readon
   });
 }
 
-/** A refresh calls each change of a counter an assignment (S30). */
+/** The writes of a version. In one from a spoke's refresh, each change of a counter appears as an assignment. */
 function writesOf(version: DocumentVersion): readonly Write[] {
   if (version.kind === 'created') return wholeDocument;
   if (!version.isFromHub) return version.writes;

@@ -1,4 +1,7 @@
-/** H35. What undos have written to a document in the place of entries and increments that a removal had seen. */
+/**
+ * What undos have restored in the place of entries and increments that a concurrent removal had seen. The removal's
+ * completion drops these (H35).
+ */
 import { minus, plus } from '../../common/amounts.ts';
 import { type Cell, type Counter, counterValue, emptyCounter, raiseFloors } from '../crdt/counter.ts';
 import type { DotName, Floor, WireOperation } from '../crdt/delta.ts';

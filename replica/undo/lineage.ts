@@ -1,17 +1,20 @@
 /**
- * H21. A transaction, its undos and their undos form a lineage. In a document, the last of them says whether the first
- * is in effect. docs/internals/undo.md
+ * A transaction, its undos and their undos form a lineage. In a document, the last of them says whether the first
+ * is in effect.
  */
 
 import type { DocumentName } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { DocumentVersion, Versions } from '../versions.ts';
 
-/** H25. Each undo writes this document, on condition that no other undo has. */
+/** Each undo writes this document, on condition that no other has. So the undos of a site run one after another. */
 export const lastUndo = { collection: '__undo', id: 'last' } as const;
-/** H32. By their ids, the undone transactions whose cascades the hub has yet to undo. */
+/** By their ids, the undone transactions whose cascades the hub has yet to undo. */
 export const undoneRemovalsCollection = '__undoneRemovals';
-/** H31. The hub's recent undos of increments, each by the member of its lineage that it followed. */
+/**
+ * The hub's recent undos of increments, each under the member of its lineage that it followed. A spoke's undo requires
+ * its claim to be absent, so no increment is taken back twice.
+ */
 export const undoClaimsCollection = '__undoClaims';
 
 type Member = Pick<DocumentVersion, 'transaction' | 'undoes'>;
@@ -57,7 +60,7 @@ export class Lineages {
     return newest !== undefined && (yield* this.descentOf(newest)).isInverse !== isInverse;
   }
 
-  /** H31. The claim that the hub's next undo of a lineage writes. */
+  /** The claim that the hub's next undo of a lineage writes. */
   *nextClaim(member: Member): Steps<DocumentName> {
     const { root } = yield* this.descentOf(member);
     return { collection: undoClaimsCollection, id: (yield* this.#newestUndo(root))?.transaction ?? root };

@@ -1,4 +1,7 @@
-/** Undoes a transaction at the nodes that concurrent edits (H39) or the server (H40, H42) have written. */
+/**
+ * Undoes a transaction at the nodes that concurrent edits, sinks or migrations have written. None of these blocks an
+ * undo: a person who had not seen the transaction cannot rely on it, and the others only react to it.
+ */
 import { isLive, mapIsLive, nodeAt, sameNode } from '../crdt/node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Path } from '../values/keypath.ts';
@@ -24,7 +27,7 @@ export type Merge =
   | { readonly kind: 'changes' | 'members'; readonly changes: readonly Change[] };
 
 export class MergedUndo {
-  /** H46. The keypaths at which a former value stays away, although no writer is known to have seen it. */
+  /** The keypaths whose former value is not restored, because it is unknown whether a concurrent writer had seen it. */
   readonly uncertain = new Set<Path>();
   readonly #root: MaybeNode;
   readonly #migrated: MaybeNode;
@@ -69,10 +72,10 @@ export class MergedUndo {
     const { before, after, present } = nodes;
     if (!crossing.hasEdits && later.isMigrated(path)) {
       const migrated = nodeAt(this.#migrated, path);
-      // D19. Only `before` has what a set showed of its default.
+      // Only `before` has what a set showed of its default.
       return { kind: 'replace', node: sameNode(migrated, nodeAt(this.#former, path)) ? before : migrated };
     }
-    // H23. A reset has taken the increments away already.
+    // A reset has taken the increments away already.
     if (countedBetween(before, after)) return undefined;
     if (!later.isReplaced(path)) {
       const counted = recount(path, nodes);
@@ -82,7 +85,7 @@ export class MergedUndo {
     }
     if (!crossing.hasEdits) return { kind: 'replace', node: before };
     if (crossing.hasReactions) return this.#overReactions(path, nodes, later.replacers(path));
-    // H37. A value that somebody else has removed too stays away, and the undo says so.
+    // A value that somebody else has removed too is not restored, and the undo reports that.
     if (!isLive(present) || stampsIn(present).some(isEntryOf(after))) return undefined;
     if (typeOf(before) !== 'REGISTER' && !stampsIn(before).every(this.#isSeen(path, nodes))) return undefined;
     return { kind: 'changes', changes: [exchange(path, present, [], this.#unseenValues(path, nodes))] };

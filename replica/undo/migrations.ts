@@ -1,4 +1,4 @@
-/** H42. What migrations have made of a transaction's writes. */
+/** What migrations have made of a transaction's writes. */
 import { isFill } from '../crdt/backfill.ts';
 import { isImpliedSet } from '../crdt/implied-sets.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
@@ -12,7 +12,7 @@ import { type MaybeNode, typeOf } from './restoration.ts';
 import { stampsIn } from './rivals.ts';
 import { WriterSight } from './writer-sight.ts';
 
-/** Tells the backfills (D31) among the writes of one version. */
+/** Recognizes which writes of one version only store the results of `migrate`. */
 export class Backfills {
   readonly #sight: WriterSight;
   readonly #server: ServerWrites;
@@ -38,11 +38,11 @@ export class Backfills {
     const isEdit = (stamp: Stamp) =>
       !stamp.isDefault && (version.isFromHub ? !undone.wrote(stamp) : sight.wrote(stamp));
     if (left.length === 0 || left.some(isEdit)) return false;
-    // D19. A user's discard of a default's member is default data too.
+    // A user's discard of a default's member is default data too.
     return path.length === 1 || !isImpliedSet(sight.document?.state, path.slice(0, -1));
   }
 
-  /** D19. `tideline migrate --defaults` gives a set presence, and drops the marks of its discarded members. */
+  /** `tideline migrate --defaults` gives a set presence, and drops the marks of its discarded members. */
   #storesSetOf(member: Path): boolean {
     const sight = this.#sight;
     const presence = nodeAt(sight.after, member.slice(0, -1))?.map?.presence ?? [];

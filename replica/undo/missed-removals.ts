@@ -1,5 +1,5 @@
 /**
- * H39. Ann removes a field by mistake, and Bob overwrites its value without having seen that. Ann's undo restores
+ * Ann removes a field by mistake, and Bob overwrites its value without having seen that. Ann's undo restores
  * nothing, as Bob has replaced the value. So Bob's undo must restore it, although his write had found the field empty.
  */
 import { undoLimits } from '../../common/limits/history.ts';
@@ -13,7 +13,7 @@ const removalsOf = ({ writes }: DocumentVersion) =>
   writes.filter(({ kind, path }) => kind === 'remove' && path.length > 0);
 
 export class MissedRemovals {
-  /** H46. The keypaths that were asked for, and whose removal may be too many versions back. */
+  /** The keypaths that were asked for, and whose removal may be too many versions back. */
   readonly uncertain = new Set<Path>();
   readonly #version: DocumentVersion;
   readonly #versions: Versions;

@@ -1,7 +1,7 @@
 /**
- * H43. An earlier write names only the entries that it drops, so its version would not tell whether its client had seen
- * an entry that was gone by then. The write therefore records its token's position among its `observed` numbers, which
- * each version keeps. No origin has a colon, so that number covers nothing.
+ * A backdated write lists only the entries that it drops, so its version would not tell an undo whether its client had
+ * seen an entry that was gone by then. The write therefore records its token's position among its `observed` numbers,
+ * which each version keeps. No origin has a colon, so that number covers nothing.
  */
 import type { Numbers } from '../crdt/delta.ts';
 import type { Stamp } from '../crdt/stamp.ts';
@@ -13,7 +13,9 @@ import { digitsOfLog, markOf } from './restored-stamps.ts';
 
 const originDigits = 12;
 
-/** H45. A hub would take an unknown origin that is not the spoke's for a write that it has lost. */
+/**
+ * At a spoke, the key begins like its origins. The hub would take any other key for an origin whose writes it has lost.
+ */
 function keyOf(writer: Origin, digits: string): string {
   const spoke = spokeOf(writer);
   const key = `token:${digits}`;
@@ -25,7 +27,10 @@ const digitsOfOrigin = (origin: Origin): string => hashedId(origin).slice(0, ori
 export const recordOfHead = (writer: Origin, { log, position }: Placed): Numbers =>
   new Map([[keyOf(writer, digitsOfLog(log)), position]]);
 
-/** H45. Has what the token means at the hub too, and the transactions that it shows beyond its positions. */
+/**
+ * The numbers that record a token. They include its position at the hub, and the transactions that it shows beyond its
+ * positions.
+ */
 export function recordOfToken(writer: Origin, token: Token): Numbers {
   const record = new Map<string, number>();
   for (const { log, position, journaled } of token.spoke ? [token, token.spoke.atHub] : [token]) {

@@ -1,4 +1,4 @@
-/** H38. Gives a removal the states that it would have had if it had come after the undos that enclose it. */
+/** Gives a removal the states that it would have had if it had come after the undos that enclose it. */
 import { minus } from '../../common/amounts.ts';
 import { applyOperations, existingState, stampsInNode, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -15,7 +15,7 @@ import { replacement, typeOf } from './restoration.ts';
 export interface ReorderedVersion extends DocumentVersion {
   /** The numbers of the later undos that its states include. */
   readonly includedUndos?: ReadonlySet<number>;
-  /** H47. The completions that its states include. */
+  /** The completions of moved values that its states include. */
   readonly moves?: readonly CompletedMove[];
 }
 

@@ -33,11 +33,11 @@ export const typeOf = (node: MaybeNode): FieldType | undefined => node && shownT
 
 const none: readonly never[] = [];
 
-/** H23. What a counter has counted from one state to another. Undefined unless increments alone lead there. */
+/** What a counter has counted from one state to another. Undefined unless increments alone lead there. */
 export function countedBetween(before: MaybeNode, after: MaybeNode): number | undefined {
   if (after?.counter === undefined || typeOf(after) !== 'COUNTER' || typeOf(before) === 'MAP') return undefined;
   const [former, { bases, cells }] = [before?.counter ?? emptyCounter, after.counter];
-  // M21. The first increment of a number makes that number the base, as default data.
+  // The first increment of a number makes that number the base, as default data.
   if (typeOf(before) !== 'COUNTER')
     return bases.every(({ stamp }) => stamp.isDefault) ? counterValue({ ...emptyCounter, cells }) : undefined;
   const [base, formerBase] = [bases[0]?.stamp, former.bases[0]?.stamp];
@@ -65,7 +65,7 @@ export function growth(before: MaybeNode, after: MaybeNode): Growth | undefined 
   return undefined;
 }
 
-/** H23. Whether no reset has raised a floor over what one transaction has counted. */
+/** Whether no reset has raised a floor over what one transaction has counted. */
 export function isUnreset(before: MaybeNode, after: MaybeNode, present: MaybeNode): boolean {
   const grown = typeOf(present) === 'COUNTER' ? growth(before, after) : undefined;
   const now = grown && cellIn(present?.counter, grown.cell);

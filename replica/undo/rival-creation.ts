@@ -1,4 +1,4 @@
-/** H39. If somebody else has created the same id, the document stays, and the undo takes only its own values out. */
+/** If somebody else has created the same id, the document stays, and the undo takes only its own values out. */
 
 import type { Intent } from '../crdt/delta.ts';
 import { livenessOf } from '../crdt/node.ts';
@@ -29,7 +29,7 @@ export function rivalCreation(created: MaybeNode, present: MaybeNode, server: Se
       const node = present.map?.get(key);
       return isDisputed(node) && stampsIn(node).some((stamp) => isOwn(stamp) && !stamp.isDefault);
     };
-    // R2. An earlier upsert has found the document, and so has neither defaults nor server-set values of its own.
+    // A backdated upsert that found the document has neither defaults nor server-set values of its own (R2).
     const isGiven = (key: string) => livenessOf(created.map?.get(key)) !== 1 && !server.isSetByServer([key]);
     return keys.some(isCrossed) ? { keys: keys.filter(isGiven), changes: [] } : undefined;
   }

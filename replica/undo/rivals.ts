@@ -1,4 +1,4 @@
-/** H39. Takes a transaction's entries out of a node, and leaves the entries of concurrent writes: its rivals. */
+/** Takes a transaction's entries out of a node, and leaves the entries of concurrent writes: its rivals. */
 import { minus } from '../../common/amounts.ts';
 import { counterValue } from '../crdt/counter.ts';
 import type { Intent } from '../crdt/delta.ts';
@@ -24,7 +24,7 @@ export interface Nodes {
 
 export const stampsIn = (node: MaybeNode): readonly Stamp[] => (node ? stampsInNode(node) : []);
 
-/** Tests whether a node has an entry. H24. A restored entry stands for its original. */
+/** Makes a test of whether a node has an entry. A restored entry stands for its original (H24). */
 export function isEntryOf(node: MaybeNode): (stamp: Stamp) => boolean {
   const namesOf = (stamp: Stamp) => [nameOf(stamp), JSON.stringify(originalOf([stamp]))];
   const names = new Set(stampsIn(node).flatMap(namesOf));

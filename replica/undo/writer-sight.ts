@@ -1,5 +1,5 @@
 /**
- * H39. What the writer of a later version had seen. Few versions keep their causal context, so the entries that a write
+ * What the writer of a later version had seen. Few versions keep their causal context, so the entries that a write
  * has left or dropped decide next, and times decide last.
  */
 import { millisecondsOf } from '../crdt/clock.ts';
@@ -18,11 +18,11 @@ import { isOfClient } from './restored-stamps.ts';
 
 const hasDot = (stamps: readonly Stamp[], dot: Stamp): boolean => stamps.some((one) => compareDots(one, dot) === 0);
 
-/** Whoever edits a document has seen its creation. M38. Default data counts as seen. */
+/** Whoever edits a document has seen its creation. Default data counts as seen. */
 export const isSeenByAll = (stamp: Stamp, root: MaybeNode): boolean =>
   stamp.isDefault || (!isRestored(stamp) && hasDot(root?.map?.presence ?? [], stamp));
 
-/** H46. Whether the stamp of a write proves that its writer had seen an entry: both are of one client or replica. */
+/** Whether the stamp of a write proves that its writer had seen an entry: both are of one client or replica. */
 export function follows(write: Stamp, entry: Stamp): boolean {
   if (isRestored(write)) return false;
   if (write.isEarlier) return write.client !== undefined && isOfClient(entry, write.client);
@@ -90,7 +90,7 @@ export class WriterSight {
     const isOwn = ({ client }: Stamp) => client !== undefined && client === this.dot?.client;
     const dropped = found.filter((stamp) => stamp !== mistaken && !hasDot(left, stamp));
     if (dropped.some((stamp) => !stamp.isDefault && !isOwn(stamp))) return false;
-    // M17. A writer who knew that the map was gone would have made it again.
+    // A writer who knew that the map was gone would have made it again.
     const parent = kind === 'makeMap' ? path : path.slice(0, -1);
     const isBare = nodeAt(this.after, parent)?.map?.hasPresence === false;
     if (isBare && nodeAt(earlier.before, parent)?.map?.hasPresence) return true;

@@ -21,18 +21,18 @@ export const hubCollection = '__hub';
 export const marksCollection = '__marks';
 /** A document for each attachment and each subject who uploaded it. */
 export const uploadsCollection = '__attachmentUploads';
-/** X6. One replica's own note, which no snapshot has. */
+/** A replica's own note of erasures that need another round. No snapshot has it. */
 export const lateWritesCollection = '__lateWrites';
-/** D44 */
+/** A replica's notes of removals that may have missed a value which `migrate` had moved (D43). */
 export const lateRemovalsCollection = '__lateRemovals';
 export const logAheadCollection = '__logAhead';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */
 export const refusedCollection = '__refusedWrites';
-/** S38. The spokes whose copies the operator of a hub has asked for. */
+/** The spokes whose copies the operator of a hub has asked for. */
 export const recallsCollection = '__recalls';
 export const endedSessionsCollection = '__endedSessions';
 
-/** S41 */
+/** The collection in which a spoke gets the hashed unique values of documents outside its scope. */
 export const shadowsOf = (collection: string): string => `__shadows_${collection}`;
 
 /** S15. Whether a spoke pauses if its hub loses writes to a collection. The link repairs its own records. */

@@ -1,9 +1,9 @@
 /**
  * Sets as documents store them: a map from the key of each member to `true`.
- * D20. Such a map is an add-wins set. An addition assigns its key, even if it is there, and a discard drops only the
- *      entries that it has seen (M3, M7).
- * Source: OR-Set, Shapiro et al., A comprehensive study of Convergent and Commutative Replicated Data Types (INRIA
- * RR-7506, 2011).
+ *
+ * Such a map is an add-wins set. An addition assigns its key even if it is there, and a discard drops only the entries
+ * that it has seen (M2). Source: OR-Set, Shapiro et al., A comprehensive study of Convergent and Commutative Replicated
+ * Data Types (INRIA RR-7506, 2011).
  */
 import { compareValues, emptyObject, isValueObject, type Value, type ValueObject } from './value.ts';
 

@@ -1,4 +1,4 @@
-/** W96. Digests by which a site recognizes the values that a device showed. Both of them use this file. */
+/** Digests by which a site recognizes the values that a device showed. Both of them use this file. */
 import { sha256Base64Url } from '../../common/sha256.ts';
 import { jsonFromValue } from './json.ts';
 import type { Path } from './keypath.ts';

@@ -26,7 +26,7 @@ class Members {
 Reflect.deleteProperty(Members.prototype, 'constructor');
 Object.setPrototypeOf(Members.prototype, null);
 
-/** Q91. The key of a text that a language orders. No document holds such a value: orders, filters and indexes do. */
+/** The key of a text that a language orders. No document holds such a value: orders, filters and indexes do. */
 export class CollatedText implements ValueObject {
   readonly [key: string]: Value;
   readonly collation: string;

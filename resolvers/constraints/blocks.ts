@@ -1,6 +1,7 @@
 /**
- * C28. A block has the unused numbers that one device of a user holds in a sequence. Only the site that decides the
- *      sequence stores blocks, and each change has a condition on its block.
+ * A block has the unused numbers that one device of a user has reserved in a sequence. A number leaves it only when a
+ * document gets that number, so asking repeatedly cannot exhaust the sequence. Only the site that decides the sequence
+ * stores blocks, and each change has a condition on its block.
  */
 import { reserveLimits } from '../../common/limits/unique-values.ts';
 import type { UniqueKey } from '../../definitions/unique-keys.ts';

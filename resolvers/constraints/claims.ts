@@ -1,8 +1,10 @@
 /**
- * C3. A transaction that gives a document the values of a unique key writes a claim: a system document that is named by
- *     these values, and names their holder. Its condition on the claim makes it void if a rival comes first in the log.
- * C20. Values are taken only while a document holds them. A claim or an index names who may; the document says who
- *      does. So a removal needs no condition, and documents from before the key need no claims.
+ * A transaction that gives a document the values of a unique key writes a claim: a system document that is named by
+ * these values, and names their holder. Its condition on the claim makes it void if a rival comes first in the log
+ * (C3).
+ *
+ * Values are taken only while a document has them. A claim or an index names the candidates, and the document itself
+ * decides. So a removal needs no condition, and documents from before the key need no claims.
  */
 import { NotUniqueError } from '../../common/errors.ts';
 import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';

@@ -56,7 +56,7 @@ function constrainedRequests(
   };
 }
 
-/** C28. @param writer that of a constrained request @returns the unused numbers of the block */
+/** @param writer that of a constrained request @returns the unused numbers of the block */
 export function fillBlock(writer: DocumentWriter, key: UniqueKey, holder: BlockHolder): readonly number[] {
   const constraints = constraintsOf.get(writer);
   invariant(constraints !== undefined, 'a site with a sequence constrains all its requests');
@@ -69,7 +69,8 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
     if (keys === undefined) return writer.upsert(collection, id, fields, strategy, isCounter, defaults);
     const before = writer.stored(collection, id);
     const changed = before ? changedFields(keys, before, fields) : fields;
-    // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
+    // An upsert without fields would replace the root's presence entries, which show that a document is a remnant or
+    // has two creators (R1, R2). So it writes nothing to an existing document.
     const how = changed !== fields && Object.keys(changed).length === 0 ? 'INSERT_IF_ABSENT' : strategy;
     const after = writer.upsert(collection, id, changed, how, isCounter, defaults);
     return constraints.wrote(before, after, (path) => (memberAt(fields, path) ?? null) !== null);

@@ -1,8 +1,9 @@
 /**
  * Keeps the unique keys in one run of a transaction. It numbers documents as they are written, and checks values at the
  * end, so that two documents may swap theirs.
- * C22. A transaction that gives a field of a key a value has a condition on the document too. Otherwise two concurrent
- *      writes could merge into values that neither has claimed.
+ *
+ * A transaction that gives a field of a key a value has a condition on the document too. Otherwise two concurrent
+ * writes could merge into values that neither has claimed.
  */
 
 import { NotUniqueError } from '../../common/errors.ts';

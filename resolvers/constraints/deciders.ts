@@ -1,6 +1,6 @@
 /**
- * S40. One site decides each value of a unique key. The hub records which spoke decides a part of a key, and decides
- *      all other values itself.
+ * One site decides each value of a unique key. The hub records which spoke decides a part of a key, and decides all
+ * other values itself.
  */
 import type { KeyField, UniqueKey } from '../../definitions/unique-keys.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
@@ -22,7 +22,7 @@ export type Tags = readonly string[];
 export type SharedKey = {
   /** For each way in which spokes divide the key: the places of the fields that they fix. */
   readonly divisions: readonly (readonly number[])[];
-  /** S80. Only of the minimums of a collection: the fields at those places. The list may grow at its end. */
+  /** Only for the minimums of a collection: the fields that scopes fix. The list only grows at its end. */
   readonly paths?: readonly Path[];
 };
 
@@ -37,7 +37,7 @@ export type Part = {
   /** The spokes whose scopes fix the part, the earliest first. */
   readonly spokes: readonly string[];
   readonly site: string;
-  /** S45. The site that decides once `site` has let go. Until then no site does. */
+  /** During a hand-over, the site that decides once `site` has released the part. Until then no site does. */
   readonly next: string | null;
   /** Counts the changes of `site`. */
   readonly term: number;
@@ -76,7 +76,7 @@ export const idOfKey = (key: UniqueKey): string => idOfValues(key, []);
 
 export const idOfPart = (tags: Tags): string => tags.join('.');
 
-/** S80. It leaves out the open fields, so it stays the same when the key gets further ones. */
+/** It leaves out the open fields, so it stays the same when the key gets further ones. */
 export const idOfMinimumPart = (tags: Tags): string => idOfPart(tags.filter((tag) => tag !== ''));
 
 /** All numbers of a sequence have the same decider. */
@@ -91,7 +91,7 @@ export const tagsOf = (key: UniqueKey, values: readonly (Value | undefined)[]): 
 
 export interface Decider {
   readonly site: string;
-  /** S45 */
+  /** Whether the part is being handed over to another site, so that nobody decides it now. */
   readonly isLeaving: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * C26. A write that was made earlier may not leave two values in a field of a unique key. The one that loses would have
- *      no claim, and could be shown later.
+ * A backdated write may not leave two values in a field of a unique key. The one that loses would have no claim, and
+ * could be shown later.
  */
 import { PreconditionFailedError } from '../../common/errors.ts';
 import { memberAt } from '../../definitions/required.ts';

@@ -1,4 +1,4 @@
-/** S42, S43. The decider answers the requests of other sites, in transactions that compete with its own writes. */
+/** S42. The decider answers the requests of other sites, in transactions that compete with its own writes. */
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { carryOut } from './blocks.ts';
@@ -52,7 +52,10 @@ function isTaken(writer: DocumentWriter, indexes: RunIndexes, { key, values, hol
   return indexes.shadowsWith(key, values).some(isRival) || isHeld(writer, key, values, candidates.filter(isRival));
 }
 
-/** C3, C4. Writes what a transaction of this site requires if it gives the same values. */
+/**
+ * Writes the claim or last number that a transaction of this site with the same values requires, so that such a
+ * transaction is void (C3).
+ */
 function voidRivals(writer: DocumentWriter, indexes: RunIndexes, { key, values, holders }: KeyRequest): void {
   if (key.isSequence) {
     const [per, number] = [values.slice(0, -1), Number(values.at(-1))];

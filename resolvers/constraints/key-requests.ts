@@ -1,4 +1,4 @@
-/** S42, S43. The documents by which a site asks the decider of a key, and gets its answer. */
+/** S42. The documents by which a site asks the decider of a key, and gets its answer. */
 import type { UniqueKey } from '../../definitions/unique-keys.ts';
 import type { Errand } from '../../replica/transaction.ts';
 import { type Read, recordIn } from './deciders.ts';
@@ -7,7 +7,7 @@ import { idOfValues, type KeyValues } from './key-values.ts';
 export const requestsCollection = '__keyRequests';
 export const answersCollection = '__keyAnswers';
 
-/** C28. Concerns the block of one device. `owner` is a hash of its user and the sequence. */
+/** Concerns the block of one device. `owner` is a hash of its user and the sequence. */
 export type BlockOrder = { readonly owner: string; readonly holder: string } & (
   | { readonly kind: 'fill' }
   | { readonly kind: 'spend'; readonly uses: readonly (readonly [number: number, id: string])[] }
@@ -62,7 +62,7 @@ export function answerTo(read: Read, request: string, { key, values }: KeyReques
   return { request, isGranted: answer.isGranted === true, first: Number(answer.first), numbers };
 }
 
-/** S43. A grant holds for as long as its request exists. */
+/** A grant holds for as long as its request exists. */
 export function isReserved(read: Read, key: UniqueKey, values: KeyValues): boolean {
   const grant = read(answersCollection, idOfValues(key, values));
   return grant !== undefined && read(requestsCollection, String(recordIn(grant).request)) !== undefined;

@@ -66,7 +66,7 @@ export function hasOnly(document: StoredDocument, path: Path, value: Value | und
   return node.registers.length === 1 && equalValues(node.registers[0]?.value, value);
 }
 
-/** C27. A key that ignores case is another key than the one that heeds it, with claims and deciders of its own. */
+/** A key that ignores case is another key than the one that heeds it, with claims and deciders of its own. */
 const nameOf = memoized(({ collection, fields }: UniqueKey) =>
   JSON.stringify([collection, fields.map((field) => (ignoresCase(field) ? keyedPath(field) : field.path))]),
 );

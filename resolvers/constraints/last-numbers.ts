@@ -1,4 +1,7 @@
-/** S44. Linked sites share the highest number of a sequence that no document may show: a removed or a granted one. */
+/**
+ * Linked sites share the highest number of each sequence that was granted or removed, and that no document may
+ * therefore show. So no decider assigns it again.
+ */
 import type { UniqueKey } from '../../definitions/unique-keys.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { putRecord, tagsOf } from './deciders.ts';

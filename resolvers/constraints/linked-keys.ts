@@ -1,6 +1,6 @@
 /**
- * S42. A run at a linked site notes the values and numbers that another site decides. Its commit asks for them, and
- *      runs the transaction again with the answers.
+ * A run at a linked site notes the values and numbers that another site decides (S42). Its commit asks for them, and
+ * runs the transaction again with the answers.
  */
 import { ForbiddenError, NotUniqueError } from '../../common/errors.ts';
 import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
@@ -84,8 +84,9 @@ export class LinkedKeys {
   }
 
   /**
-   * C30. Leaves an order to the site that decides the sequence.
-   * @param here carries it out at this site @returns undefined while another site has yet to answer
+   * Has the site that decides a sequence fill a block, or spend numbers of it.
+   * @param here carries the order out at this site
+   * @returns undefined while another site has yet to answer
    */
   order(
     key: UniqueKey,
@@ -100,7 +101,7 @@ export class LinkedKeys {
     return answer;
   }
 
-  /** S23. @throws {ForbiddenError} the hub appoints no decider of the key, and this spoke lacks some rivals */
+  /** @throws {ForbiddenError} the hub appoints no decider of the key, and this spoke lacks some rivals */
   checkDecidable(key: UniqueKey, values: KeyValues, document: StoredDocument): void {
     const paths = key.fields.map(({ path }) => path);
     if (this.#writer.decides(document, paths) || this.#deciderOf(key, values)) return;
@@ -117,7 +118,7 @@ export class LinkedKeys {
     const answer = this.#linking.answers.values.get(idOfValues(key, values));
     if (answer?.isGranted === false || this.#indexes.shadowsWith(key, values).some((other) => other !== id))
       throw new NotUniqueError(key.collection, id, namesOf(key));
-    // S43
+    // A grant holds only while its request exists, so the transaction requires that request (S42).
     if (answer && requiring(writer)(requestsCollection, answer.request)) return;
     if (!isDecider(decider, this.#linking.name)) {
       const holders = [id, ...this.#indexes.idsWith(key, values)];

@@ -1,4 +1,4 @@
-/** C28, C29. Within one run of a transaction, fills a block or spends the numbers of a queued mutation. */
+/** Within one run of a transaction, fills a block or spends the numbers of a queued mutation. */
 import { NumberNotReservedError } from '../../common/errors.ts';
 import type { UniqueKey } from '../../definitions/unique-keys.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';

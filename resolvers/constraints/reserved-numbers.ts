@@ -1,4 +1,8 @@
-/** C29. The reserved numbers that a queued mutation gives to its new documents, on the device and at the server. */
+/**
+ * The reserved numbers that a queued mutation gives to its new documents, on the device and at the server.
+ *
+ * The server never replaces a device's number, because later queued mutations may look the document up by it.
+ */
 import type { Path } from '../../replica/values/keypath.ts';
 
 export interface NumberedRow {

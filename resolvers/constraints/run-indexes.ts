@@ -11,7 +11,7 @@ import { shadowKeyOf, shadowValues } from './shadows.ts';
 export class RunIndexes {
   readonly #writer: DocumentWriter;
   readonly #scanned = new Map<UniqueKey, KeyIndex | undefined>();
-  /** C25. A sequence that lacked its index, and gave a provisional number. */
+  /** A sequence that lacked its index, and gave a provisional number. */
   #unbuilt: UniqueKey | undefined;
 
   constructor(writer: DocumentWriter) {
@@ -50,7 +50,7 @@ export class RunIndexes {
     return entries ? [...new KeyIndex(shape, entries).idsWith(values), ...logged] : logged;
   }
 
-  /** S41. The documents outside the scope that have the values. @throws {UnbuiltIndexError} */
+  /** The documents outside the scope that have the values. @throws {UnbuiltIndexError} */
   shadowsWith(key: UniqueKey, values: KeyValues): readonly string[] {
     return [...this.#whole(shadowKeyOf(key)).idsWith(shadowValues(key, values))];
   }

@@ -1,6 +1,6 @@
 /**
- * C4. A system document has the last number of each sequence. A transaction that takes or gives a number writes it, on
- *     condition that nobody else has. A void or refused transaction leaves it as it is, so there is no gap.
+ * A system document has the last number of each sequence. A transaction that takes or gives a number writes it, on
+ * condition that nobody else has. A void or refused transaction leaves it as it is, so there is no gap.
  */
 import { BadUserInputError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';

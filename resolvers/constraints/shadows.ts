@@ -1,6 +1,6 @@
 /**
- * S41. A spoke has a shadow of each document that is in its part of a key, but outside its scope. The shadow has a hash
- *      of the key's values, and the number of a sequence.
+ * A spoke has a shadow of each document whose unique values it decides, but which is outside its scope. The shadow has
+ * a hash of the key's values, and the number of a sequence, so the spoke does not assign them again.
  */
 
 import { memoized } from '../../common/memoized.ts';

@@ -1,6 +1,6 @@
 /**
- * C21. A write leaves out each field of a unique key that has its value already, so it needs no condition. Written
- *      again without one, the value could outlive a concurrent change or removal that has freed it.
+ * A write leaves out each field of a unique key that has its value already, so it needs no condition. Written again
+ * without one, the value could outlive a concurrent change or removal that has freed it.
  */
 import { memberAt } from '../../definitions/required.ts';
 import type { UniqueKey } from '../../definitions/unique-keys.ts';

@@ -1,4 +1,4 @@
-/** V228. What a returning user has missed in a collection is found once, for all scopes of the request. */
+/** What a returning user has missed in a collection is found once, for all scopes of the request. */
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { MissedChanges } from '../../access/returns/missed-changes.ts';
 import type { ReadFrom } from '../../access/rule-filter.ts';
@@ -13,7 +13,7 @@ export class Absences implements Disposable {
     this.#replica = replica;
   }
 
-  /** V120. Files the writes since a version in steps. @throws {BadUserInputError} the filter names a hidden field */
+  /** Indexes the writes since a version, in steps. @throws {BadUserInputError} the filter uses a hidden field */
   *prepare(query: ReadFrom, version: string): Steps<MissedChanges> {
     const name = `${query.collection} ${version}`;
     let absence = this.#byName.get(name);

@@ -7,7 +7,7 @@ import type { Context } from '../context.ts';
 import { waitForAfter } from '../live.ts';
 import type { ScopeChange } from './rows.ts';
 
-/** `awaited`: only a linked site has the version so far, and the device can go on without it (V170). */
+/** `awaited`: only a linked site has the version so far, and the device can go on without it. */
 export type Standing = 'reached' | 'awaited' | 'lost';
 
 /** @throws {BadUserInputError} @throws {ReplicaBehindError} */
@@ -17,7 +17,10 @@ export async function standingOf(text: string, { replica, isRoaming }: Context):
   return await replica.otherSites.waitFor(token).then((isHere) => (isHere ? 'reached' : 'awaited'), lostOrThrown);
 }
 
-/** V39. For the token of a mutation's answer, which a spoke must be able to vouch for. @throws {ReplicaBehindError} */
+/**
+ * The standing of the token in a mutation's answer, which a spoke must be able to verify (V39).
+ * @throws {ReplicaBehindError}
+ */
 export async function verifiedStandingOf(text: string, context: Context): Promise<Standing> {
   const { replica, isRoaming } = context;
   const token = decodeToken(text, 'answered');

@@ -1,4 +1,4 @@
-/** V73. Checks the `$each` of a scope, and turns it into filters. */
+/** Checks the `$each` of a scope, and turns it into filters. */
 import * as z from 'zod';
 import { BadUserInputError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';

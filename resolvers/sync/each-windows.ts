@@ -1,9 +1,10 @@
 /**
- * The windows of a scope with `$each` and `first`. They turn the edits of all matches into those of the device's rows.
- * Why not a live list for each value: each list would hold the user's grants, and be opened again when a grant changes.
- * V74. Each window is as in V16. The device has a row while any window has it.
- * V75. A resumed window is read only once an edit touches it. One read of any version since the device's gives both the
- *      device's rows and the present ones, as the edits have both sides of each document that differs.
+ * The windows of a scope with `$each` and `first`: one for each value, each with its own edge. They turn the edits of
+ * all matches into those of the device's rows. The device has a row while any window has it. A live list for each value
+ * would cost more: each would hold the user's memberships, and be reopened when one changes.
+ *
+ * After a resume, a window is read only once an edit touches it. One read of any version since the device's gives both
+ * the device's rows and the current ones, because the edits have both states of each document that differs.
  */
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { LiveCopy } from '../../access/live/live-copy.ts';

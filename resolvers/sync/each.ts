@@ -1,5 +1,5 @@
 /**
- * V73. A scope whose `where` is `{ $each: { path, values }, ...rest }` is the union of one scope for each value.
+ * A scope whose `where` is `{ $each: { path, values }, ...rest }` is the union of one scope for each value.
  * `$each` stands in `where`, so that an earlier server refuses only that scope, and an earlier client takes it to cover
  * nothing. The server and the device share this file.
  */

@@ -1,5 +1,5 @@
 /**
- * V162. A scope takes each filter of defined fields that the tool `find` takes. That is more than the GraphQL type of
+ * A scope takes each filter of defined fields that the tool `find` takes. That is more than the GraphQL type of
  * `where` has: any field, any comparison, and any operand. The server and the device share this file.
  */
 import { type GraphQLInputType, getNamedType, isInputObjectType } from 'graphql';

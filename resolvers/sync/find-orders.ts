@@ -1,4 +1,4 @@
-/** V162. The tool `find` sorts by any field, even one that GraphQL's `orderBy` lacks, such as a reference. */
+/** The tool `find` sorts by any field, even one that GraphQL's `orderBy` lacks, such as a reference. */
 import type { CollectionDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
 import { storedKey } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';

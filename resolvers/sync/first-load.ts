@@ -1,7 +1,7 @@
 /**
- * The pages of a scope for a device that has no rows.
- * V123. A load begins with the rows that a colleague has got. Each document in which the two may differ, by a write
- *       or by a grant, is read again with the user's own rights. So the device gets what it would get alone.
+ * The pages of a scope for a device that has no rows. A load starts from the cached rows of a user with similar rights.
+ * Each document in which the two may differ, through a write or a membership, is read again with this user's own
+ * rights. So the device gets exactly what it would get alone.
  */
 import type { LiveCopy } from '../../access/live/live-copy.ts';
 import type { Outlook } from '../../access/returns/outlook.ts';
@@ -17,7 +17,7 @@ import { changedRuns, comparePlaces, type PlacedRow, Run, runsOf } from './row-r
 import { changedPages, type Page, type PagedScope, type Pages } from './scope-pages.ts';
 import { placedRow } from './unsent-rows.ts';
 
-/** The edits that follow the pages (V2). */
+/** The edits that follow the pages. */
 export interface LaterEdits {
   /** The pages show the present version, so the edits until now are in them. */
   dropEdits(): void;

@@ -1,5 +1,5 @@
 /**
- * V90. What a user's rights rest on, as hashes. A hash leaves the list when the user's claims or the rules change, when
+ * What a user's rights rest on, as hashes. A hash leaves the list when the user's claims or the rules change, when
  * the user loses a membership, and with each erasure. A device watches the list, and then drops its stored values.
  */
 import {

@@ -1,6 +1,7 @@
 /**
- * V226. A device that has read a window keeps its head up to date. So a colleague who needs the same window borrows
- *       that head, if both see the same among the window's matches at that moment.
+ * Lets syncs share the rows of a window (its head). A sync that has read a window keeps it up to date. Another sync
+ * that needs the same window borrows it, if both users see the same among its matches at that moment. From then on the
+ * borrower applies its own edits, so it never gets a row that only the lender may see.
  */
 import type { LiveCopy } from '../../access/live/live-copy.ts';
 import { memoized } from '../../common/memoized.ts';

@@ -1,4 +1,4 @@
-/** V122. The rows that recent first loads have read, in bounded memory. */
+/** The rows that recent first loads have read, in bounded memory. */
 import { LRUCache } from 'lru-cache';
 import type { Outlook } from '../../access/returns/outlook.ts';
 import { shortHash } from '../../access/text.ts';

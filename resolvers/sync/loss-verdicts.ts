@@ -1,4 +1,4 @@
-/** Resolver of `Viewer.lossVerdicts`. docs/internals/device-restores.md */
+/** Resolver of `Viewer.lossVerdicts`, which tells a device which of its rows a restore has lost. */
 import { BadUserInputError } from '../../common/errors.ts';
 import { lostRowLimits } from '../../common/limits/devices.ts';
 import type { LossVerdict } from '../../common/loss-verdicts.ts';
@@ -27,7 +27,8 @@ export async function lossVerdicts(args: LossArguments, context: Context): Promi
     throw new BadUserInputError('rows', `may have at most ${lostRowLimits.pageRows} members`);
   const verdicts = await context.turns.run(verdictsOn(args, context));
   if (!verdicts.includes('SUPERSEDED')) return verdicts;
-  // V54. A device keeps a listed row that is superseded. If its version was only late (V9), nothing was lost.
+  // A device keeps a listed row that a later write has superseded. But if the device's version was only late (V9),
+  // nothing was lost.
   const hasArrived = await replica.waitFor(token, 0).then(
     () => true,
     () => false,

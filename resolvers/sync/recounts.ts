@@ -1,4 +1,7 @@
-/** V52. Names the rows of a scope that may hide a lost increment, as a device suspects only the rows that differ. */
+/**
+ * After a restore, lists the rows of a scope whose counters were incremented since. Such a row may equal the device's
+ * although an increment was lost, and a device checks only the rows that differ.
+ */
 import { isRecounted } from '../../replica/crdt/lost-edits.ts';
 import type { Time } from '../../replica/crdt/version.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';

@@ -1,6 +1,6 @@
 /**
  * All rows of a scope in the order of `changes`, in runs that fill an event. Pure.
- * V122. A run is encoded once for all devices that get it. A change replaces only the runs that it touches.
+ * A run is encoded once for all devices that get it. A change replaces only the runs that it touches.
  */
 import { syncLimits } from '../../common/limits/devices.ts';
 import { partitionPoint } from '../../replica/values/binary-search.ts';
@@ -9,7 +9,7 @@ import type { SyncRow } from './rows.ts';
 import { shared } from './shared-json.ts';
 
 export interface PlacedRow {
-  /** L50. Of its last touch. */
+  /** The log position of the last transaction that changed this row. */
   readonly position: number;
   readonly id: string;
   readonly sent: SyncRow;

@@ -31,30 +31,32 @@ export interface ScopeChange {
   readonly removed?: readonly string[];
   /** Of a window: the cursor of the first match beyond it, or null if it has all. Left out while it stays the same. */
   readonly edge?: string | null;
-  /** V74. The same for the windows of `$each`, by the place of their value. */
+  /** The edges of the windows of `$each`, by the index of their value. */
   readonly edges?: Readonly<Record<number, string | null>>;
   /** This member and the following come only with a `mode`. The scope resumes from this token; null if none serves. */
   readonly after?: string | null;
   /** About how many rows are to come, with those of this change. */
   readonly due?: number;
-  /** V36. The scope needs a summary. About so many digests differ; 0 if that is unknown. */
+  /**
+   * The scope cannot resume, and needs a summary (V36). This is about how many digests differ, or 0 if that is unknown.
+   */
   readonly differs?: number;
   /** The digests of the summary's rows that the device drops first, as base64url. */
   readonly dropped?: string;
   /** The same for all of the summary's rows that this Bloom filter lacks. */
   readonly kept?: string;
-  /** V37. The open sync follows this scope from here on. */
+  /** Confirms that the open sync sends this scope's changes from here on. */
   readonly joined?: true;
-  /** V51. The site has lost the version of `after`. This token names that version for `viewer.lossVerdicts`. */
+  /** The site has lost the version of `after`. This token identifies that version for `viewer.lossVerdicts`. */
   readonly lostToken?: string;
-  /** V52. The ids of rows whose counters were incremented after that loss. */
+  /** The ids of rows whose counters were incremented after that loss. */
   readonly recounted?: readonly string[];
-  /** V170. Comes with an empty `scope`: the tokens of `answered` whose writes only a linked site has so far. */
+  /** Comes with an empty `scope`: the tokens of `answered` whose writes only a linked site has so far. */
   readonly awaited?: readonly string[];
 }
 
 /**
- * V34. `LOAD` ends with its first whole version. `LIVE` goes on, but leaves whatever is large to a `LOAD`.
+ * `LOAD` ends with its first whole version. `LIVE` goes on, but leaves whatever is large to a `LOAD`.
  * `LOAD_LIVE` is the first up to that version, and then the second.
  * All send small events, from each of which the device can resume.
  */

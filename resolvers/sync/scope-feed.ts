@@ -1,7 +1,6 @@
 /**
- * What one scope of a device's sync has to send.
- * V2. A feed hears of edits before it reads pages, and sends them after the last page. So each row ends at the present
- *     version, whichever versions the pages showed.
+ * What one scope of a device's sync has to send. A feed subscribes to edits before it reads pages, and sends the edits
+ * after the last page. So each row ends at the current version, whichever versions the pages showed.
  */
 import type { Edits } from '../../access/live/copy-edits.ts';
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';

@@ -108,7 +108,7 @@ function checkedScope(input: ScopeInput, plan: ScopePlan, edits: EditSource, sig
   return { key, hash, sight, plan, definition, filter, openList, window, windows, former };
 }
 
-/** Where the edits of a scope come from: a copy (A35) with a filter, or a live list. */
+/** Where the edits of a scope come from: an unordered copy with a filter, or a live list. */
 interface EditSource extends Pick<CheckedScope, 'filter' | 'openList'> {
   /** Makes the list fast to open, until it is disposed. */
   readonly prepared?: Disposable;
@@ -125,7 +125,7 @@ async function personalEdits({ key }: ScopeInput, plan: ScopePlan, context: Cont
   return { filter: undefined, openList: live.open, prepared };
 }
 
-/** V120. @returns the start with what the user has missed, if the token can tell */
+/** @returns the start with what the user has missed, if the token can tell */
 function* preparedCopy({ definition, filter }: CheckedScope, start: Start, request: ScopeRequest): Steps<Start> {
   const collection = definition.name;
   request.context.replica.keepRuleHistory(collection);

@@ -22,7 +22,7 @@ export interface Page {
   /** Travels with the first of the rows. */
   readonly note?: Omit<ScopeChange, 'scope'>;
   readonly rows: UnsentRows;
-  /** V122. Stands in the place of `rows`, and goes into one event. */
+  /** Rows that are already encoded. They take the place of `rows`, and go into one event. */
   readonly run?: Run | undefined;
   /** The token from which `changes` goes on once the device has all of the page. */
   readonly place?: string | undefined;
@@ -40,7 +40,7 @@ export interface PagedScope {
   /** Whether the device compares its rows where no token serves. Otherwise it gets them all again. */
   readonly compares: boolean;
   rowOf(document: StoredDocument): SyncRow;
-  /** V122. Undefined if each row is encoded for this device. */
+  /** Encodes rows once for all devices. Returns undefined if each row must be encoded for this device. */
   runsOf(documents: readonly StoredDocument[]): Steps<readonly Run[] | undefined>;
 }
 
@@ -78,7 +78,10 @@ export function* changedPages(scope: PagedScope, place: string | undefined, isAn
   }
 }
 
-/** V124. Pages look at all writes since a token, of any team. A comparison looks only at the rows of the scope. */
+/**
+ * The pages for a device that has missed writes. Pages of `changes` examine all writes since the token, of any team, so
+ * after very many the device is asked for a comparison, which examines only the scope's rows.
+ */
 export function* missedPages(scope: PagedScope, token: string): Pages {
   const missed = decodeToken(scope.replica.token, 'token').position - decodeToken(token, 'after').position;
   if (scope.compares && missed > liveLimits.resumedChanges) {
@@ -88,7 +91,11 @@ export function* missedPages(scope: PagedScope, token: string): Pages {
   return yield* changedPages(scope, token, false);
 }
 
-/** V2. The pages may show several versions, as the edits follow them. @throws {PayloadTooLargeError} */
+/**
+ * The pages with the rows in which a device's summary differs. They may show several versions, because the edits follow
+ * them.
+ * @throws {PayloadTooLargeError}
+ */
 export function* comparedPages(scope: PagedScope, summary: Summary): Pages {
   const digests = new Map<string, Digest>();
   let read: ChangesPage | undefined;
@@ -129,7 +136,7 @@ export function* comparedList(scope: PagedScope, summary: Summary, documents: re
   return differingPage(rest);
 }
 
-/** V74. All rows of new windows, or their difference from a summary, and all their edges. */
+/** All rows of new windows, or their difference from a summary, and all their edges. */
 export function* windowPages(scope: PagedScope, windows: EachWindows, summary: Summary | undefined): Pages {
   let all = windows.take();
   for (let count = 1; all === undefined; count += 1) {

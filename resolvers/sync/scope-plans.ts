@@ -1,6 +1,6 @@
 /**
- * V225. The plan of a scope is all that follows from its collection, filter and order, whoever asks. Colleagues name
- *       the same scopes, so they share one plan for as long as one of their syncs holds it. A plan knows no rights.
+ * The plan of a scope is all that follows from its collection, filter and order. It contains no user's rights, so all
+ * syncs with equal scopes share one plan, for as long as one of them holds it.
  */
 import type { ReadFrom } from '../../access/rule-filter.ts';
 import { both } from '../../access/sight.ts';
@@ -48,7 +48,10 @@ export interface ScopePlan {
   /** Set with both `$each` and `first`. */
   readonly windows: WindowSet | undefined;
   readonly queries: ScopeQueries;
-  /** What a copy (A35) follows. Undefined for a single window, and if the filter depends on other documents. */
+  /**
+   * The filter whose edits an unordered copy delivers. Undefined for a single window, and if the filter depends on
+   * other documents.
+   */
   readonly copied: ReadFrom | undefined;
 }
 

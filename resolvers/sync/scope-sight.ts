@@ -1,7 +1,9 @@
 /**
- * The sight of a scope: all that decides its rows for one user, apart from the stored documents.
- * V49. Equal sights give equal rows at every version, so a scope keeps its place across a deploy or a change of claims
- *      that leaves its sight alone. A row has all stored fields, defined or not, so a plain field does not count.
+ * The sight of a scope is a hash of all that decides its rows for one user, apart from the stored documents.
+ *
+ * Equal sights give equal rows at every version. So a scope resumes from its token across a deploy, or a change of
+ * claims, that leaves its sight alone. A row has all stored fields, defined or not, so adding a plain field changes no
+ * sight.
  */
 import type { Rights } from '../../access/rights.ts';
 import { conditionsOf, type ReadFrom } from '../../access/rule-filter.ts';

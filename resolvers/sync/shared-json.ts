@@ -1,4 +1,4 @@
-/** V122. Values that many devices get, and that are encoded once. They stay plain JSON for whoever does not ask. */
+/** Values that many devices get, and that are encoded once. To any other code they are plain JSON. */
 
 export class SharedJson {
   readonly value: object;

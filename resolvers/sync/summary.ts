@@ -1,4 +1,7 @@
-/** V36. What a device tells of its rows where no token serves. The server and the device share this file. */
+/**
+ * The summary of its rows that a device sends if it has no usable token (V36). The server and the device share this
+ * file.
+ */
 import { type Digest, digestOf } from '../../common/comparison/digest.ts';
 import type { SyncRow } from './rows.ts';
 

@@ -2,7 +2,7 @@
  * The events of one device's sync. The next event is made only once the connection has taken the last, so a slow
  * device holds one event, and its later changes merge.
  * V1. An event without `hasMore` brings all scopes to one version, between two transactions.
- * V3. That event names the device's operations that the version is the first to include.
+ * That event names the device's operations that the version is the first to include.
  */
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { fenceFingerprint } from '../../access/operation-keys.ts';
@@ -34,7 +34,7 @@ export interface Opening {
 export interface SyncEvent {
   readonly changes: readonly ScopeChange[];
   readonly hasMore: boolean;
-  /** V34. The subscription ends with this event. */
+  /** The subscription ends with this event. */
   readonly isLast: boolean;
   /** The causality token. */
   readonly token: string;
@@ -50,7 +50,9 @@ export interface SyncEvent {
 /** Thousands of devices can take so much in one turn. */
 const [fewRows, smallBytes] = [16, 32 * 1024];
 
-/** V35. An event has at most this share of what came before it, so a cut wastes little on a line of any speed. */
+/**
+ * An event has at most this share of what was sent before it, so an interruption wastes little at any network speed.
+ */
 const eventShare = 1 / 64;
 
 const none: readonly never[] = [];
@@ -104,7 +106,8 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.#lost = lost;
     this.#awaited = awaited;
     this.#keyWatch = client === undefined ? undefined : replica.keys.watch(client, this);
-    // X50. The next sync sends the rows of journaled writes again, with the records that are left.
+    // A file of a synced row was erased. The sync starts over, and sends the rows of journaled writes again with the
+    // files that are left.
     this.#fileWatch = replica.watchLostFiles((collections) => {
       if (this.#feeds.some(({ scope }) => collections.has(scope.definition.name))) this.lostTrack();
     });
@@ -126,7 +129,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     return this.#feeds.map(({ scope }) => scope);
   }
 
-  /** V34. Whether a LIVE sync leaves the rest of its version to a load, which is compressed. */
+  /** Whether a LIVE sync leaves the rest of its version to a load, which is compressed. */
   get isDeferred(): boolean {
     if (this.mode !== 'LIVE') return false;
     const hasMany = this.#feeds.some(({ editCount }) => editCount > loadLimits.liveRows);
@@ -144,7 +147,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
       this.#note({ scope: scope.key, due: await this.#turns.run(feed.count()) });
   }
 
-  /** V37. The next event has a token without these scopes. */
+  /** Drops scopes from the open sync. The next event has a token without them. */
   remove(keys: readonly string[]): void {
     if (keys.length === 0) return;
     this.#keepOnly(({ scope }) => !keys.includes(scope.key));
@@ -328,7 +331,10 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     return event;
   }
 
-  /** V51. A token has a tag only for a scope whose sight is the same. */
+  /**
+   * The changes that tell each scope of a lost token. The token gets a tag only if the scope's rules and filter are
+   * unchanged.
+   */
   #takeLostTokens(): readonly ScopeChange[] {
     const lost = this.#lost;
     if (lost === undefined) return none;

@@ -10,7 +10,7 @@ const sightsMark = 'sights';
 /** How a token names a scope. */
 export interface ScopeHashes {
   readonly hash: string;
-  /** V49. Also covers all that decides the rows. */
+  /** A hash that also covers all else that decides the scope's rows, such as the read rules. */
   readonly sight: string;
 }
 

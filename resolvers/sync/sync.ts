@@ -1,4 +1,8 @@
-/** Resolver of the subscription `sync`: many scopes with one token, for devices. docs/internals/device-sync.md */
+/**
+ * Resolver of the subscription `sync`: many scopes with one token, for devices.
+ *
+ * See docs/internals/formats.md, section "The sync".
+ */
 import { authorOf, clientHashOf } from '../../access/author.ts';
 import { storedKeyOf } from '../../access/operation-keys.ts';
 import { BadUserInputError } from '../../common/errors.ts';
@@ -47,7 +51,7 @@ export interface SyncSchema extends ScopeSchema {
 /** A key that is found takes a fraction of a millisecond. */
 const keysAtOnce = 8;
 
-/** V37. The open syncs of a replica that have a name. An amendment takes its sync out while it runs. */
+/** The open syncs of a replica that have a name. An amendment takes its sync out while it runs. */
 const namedSyncsOf = memoized((_keys: Context['replica']['keys']) => new Map<string, SyncSource>());
 
 /** Only the same user with the same rights finds a sync again. */
@@ -109,7 +113,11 @@ async function addScopes(
   for (const scope of scopes) await addScope(source, scope, request);
 }
 
-/** V39. Waits for the versions that can still come. @throws {ReplicaBehindError} */
+/**
+ * Sorts the tokens of a device's accepted mutations by whether the site has them (V39). It waits for those that can
+ * still arrive.
+ * @throws {ReplicaBehindError}
+ */
 async function answersOf(args: SyncArguments, context: Context): Promise<Record<Standing, readonly string[]>> {
   const { atLeast } = args;
   const tokens = [...new Set(args.answered)];
@@ -123,7 +131,7 @@ async function answersOf(args: SyncArguments, context: Context): Promise<Record<
 /** A closure within `sourceOf` would keep the whole request in memory. */
 const forgetting = (named: Map<string, SyncSource>, name: string) => () => void named.delete(name);
 
-/** V37. Changes the scopes of an open sync. @returns a source whose only event confirms that */
+/** Changes the scopes of an open sync. @returns a source whose only event confirms that */
 async function amend(given: string, args: SyncArguments, context: Context, schema: SyncSchema): Promise<SyncSource> {
   const named = namedSyncsOf(context.replica.keys);
   const name = privateName(context, given);

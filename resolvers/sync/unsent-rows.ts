@@ -118,7 +118,7 @@ export function rowOf(document: StoredDocument, definition: CollectionDefinition
   return withRecords(row, attachmentsOf(document, definition), recordOf);
 }
 
-/** Viewers who see the same get the same edit (A35), so a team pays for one patch. */
+/** Users who see the same get the same edit object, so a team's patch is encoded once. */
 const encoderOf = memoized((definition: CollectionDefinition) =>
   memoized((edit: RowEdit) => encoded(edit, definition)),
 );

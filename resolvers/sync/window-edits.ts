@@ -1,6 +1,4 @@
-/**
- * V16. A window is a live list with one more document than the device gets. That one is the window's edge.
- */
+/** A window is a live list with one more document than the device gets. That one is the window's edge. */
 import { memoized } from '../../common/memoized.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import type { DocumentList } from '../../replica/query/live/document-list.ts';

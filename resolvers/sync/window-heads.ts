@@ -92,7 +92,10 @@ export function withoutStaying(move: Move, changes: WindowChanges): Move {
   return { ...move, former, present: present.concat(after.slice(place)) };
 }
 
-/** V227. Remembers how an edit has changed each head, so that this is computed once for all devices that share it. */
+/**
+ * Caches how an edit has changed each window's rows (its head), so that this is computed once for all devices that
+ * share them.
+ */
 export const movesBy = memoized((_: RowEdit) => new Map<Head, Move>());
 
 function edgeOf({ documents }: Head, { first, order }: Window): string | null {

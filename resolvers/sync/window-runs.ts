@@ -1,4 +1,4 @@
-/** V122. Each device reads its own windows. Those that find the same versions of documents share their runs. */
+/** Each device reads its own windows. Those that find the same versions of documents share the encoded rows. */
 import { LRUCache } from 'lru-cache';
 import { loadLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';

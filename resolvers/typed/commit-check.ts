@@ -20,7 +20,7 @@ export function commitCheck(definitions: Definitions, principal: Principal): Com
     if (definition?.beforeCommit === undefined) return;
     const own = (document: StoredDocument | undefined) => document && resolverDocument({ definition, document });
     const has = (name: string, id: string) => read(name, id) !== undefined;
-    // D9. No rule limits it: what a check demands must not depend on who writes.
+    // Reads without access rules: what a check demands must not depend on who writes.
     const get = (name: string, id: string | null | undefined) => {
       const other = definitions.get(name);
       if (other === undefined)
@@ -31,7 +31,8 @@ export function commitCheck(definitions: Definitions, principal: Principal): Com
     const refusal = definition.beforeCommit({ before: own(before), after: own(after), principal, get });
     if (refusal !== undefined) throw errorFor(refusal, definition);
   };
-  // D28. A removal is judged as one, whatever it leaves. Any other earlier write is also judged as if it had won.
+  // A removal is judged as a removal, even if it leaves a remnant. Any other backdated write is also judged as if it
+  // had won its conflicts.
   return ({ collection, before, after }, reader) => {
     const merged = (name: string, id: string) => (reader.isRemoved(name, id) ? undefined : reader.get(name, id));
     const won = after && reader.asIfWon(collection, after.id);

@@ -1,7 +1,8 @@
 /**
  * The filter of a live query or a live aggregate, which may follow references.
- * L63. Live queries watch the documents behind the references. The filter is read again from their results, so that a
- *      change of one document causes no search among all.
+ *
+ * Live queries watch the documents behind the references. The filter is read again from their results, so that a change
+ * of one document causes no search among all.
  */
 import type { Find, JoinedFilter } from '../../access/live/joined-live.ts';
 import type { ReadFrom } from '../../access/rule-filter.ts';

@@ -16,7 +16,7 @@ export interface TypedJson {
   readonly attachments: readonly string[];
 }
 
-/** D37. The member of an input that takes values of a former kind. */
+/** The member of an input that takes the values which an old client sends in a field's previous type. */
 export const unconverted = '_unconverted';
 
 export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJson {

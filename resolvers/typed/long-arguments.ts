@@ -1,4 +1,4 @@
-/** Q69. A custom resolver's transaction cannot pause, so its long arguments are split before it runs. */
+/** A custom resolver's transaction cannot pause, so its long arguments are split before it runs. */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';

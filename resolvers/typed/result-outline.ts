@@ -1,4 +1,4 @@
-/** V80. The result of a shared mutation as an idempotency key records it: its documents, and JSON for the rest. */
+/** The result of a shared mutation as an idempotency key records it: its documents, and JSON for the rest. */
 import { ResultNotKeptError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';

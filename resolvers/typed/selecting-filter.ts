@@ -1,7 +1,8 @@
 /**
  * The filter of a mutation of many documents, which may follow references.
- * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the
- *      first run found there, and at what changed since.
+ *
+ * Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the first
+ * run found there, and at what changed since.
  */
 
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
@@ -67,7 +68,7 @@ export function selectingFilter(
         ? searchAgain(reader, collection, filter, changedIds(collection))
         : searchFirst(reader, collection, filter);
     const filter = checkSelection(yield* typedFilter(definition, where, { definitions, reader: { matching } }), all);
-    // X49. The search may use an index, which would not tell that a matched document is erased.
+    // The search may use an index, which would not tell that a matched document is erased.
     for (const id of matched ?? []) {
       reader.noteRead?.(definition.name, id);
       yield;

@@ -59,7 +59,7 @@ export function transactionOfAnyResult(context: Context, work: (tools: object) =
 /** What each run has returned, by the result of its request. An execution after the commit finds the value here. */
 const valuesByResult = new WeakMap<object, unknown>();
 
-/** V80. A request may return only documents or texts, so one request gives the documents, and a second the rest. */
+/** A request may return only documents or texts, so one request gives the documents, and a second the rest. */
 function inTransaction(context: Context, run: (tools: object) => unknown): unknown {
   const { transaction, device, resultSeal } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');

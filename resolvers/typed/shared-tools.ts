@@ -1,4 +1,4 @@
-/** V77. What a shared resolver gets, and how it is called. The server and the device both use this file. */
+/** What a shared resolver gets, and how it is called. The server and the device both use this file. */
 import type { Principal } from '../../access/principal.ts';
 import { handled } from '../../common/handled.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -22,7 +22,10 @@ export const lastingClaims = memoized(
     Object.fromEntries(Object.entries(claims).filter(([name]) => !passingClaims.has(name))),
 );
 
-/** A36. The members are getters, as a result is personal once the resolver has read one of them. */
+/**
+ * The members are getters, so that the server notices when a resolver reads one: its result is then not shared with
+ * other users.
+ */
 const sharedPrincipal = memoized((principal: Principal) => ({
   isAdmin: principal.isAdmin,
   get subject() {

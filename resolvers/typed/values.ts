@@ -57,7 +57,7 @@ export function shownValue(
       context.memory.retain(value.length * memoryOf.scalar, document);
       if (field.of.kind === 'reference') context.memory.retainBehindSet(value.length);
       const items = value.map((item: Value) => shownValue(field.of, item, document, context));
-      // D26. A set of references shows the documents that exist, and that the reader sees.
+      // A set of references shows the documents that exist, and that the reader sees.
       return field.kind === 'setOf' ? items.filter((item) => item !== null) : items;
     }
     case 'map':

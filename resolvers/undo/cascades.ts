@@ -1,4 +1,4 @@
-/** H32. Finds the transactions in which the hub completed the `onRemove` of a spoke's removal (S35). */
+/** Finds the transactions in which the hub completed the `onRemove` of a spoke's removal. */
 import { authorOfJob } from '../../access/author.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';

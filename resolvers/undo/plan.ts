@@ -44,7 +44,7 @@ export class PlannedUndo extends DocumentUndo {
   readonly causes = new Map<Link, PlannedUndo>();
   /** The links without which the document comes back. */
   readonly cleared = new Set<Link>();
-  /** H41. The links of sinks whose `onRemove` runs if the document goes. */
+  /** The links of sinks whose `onRemove` runs if the document goes. */
   readonly followers: { readonly referrer: DocumentName; readonly link: Link }[] = [];
   /** What follows if the document is skipped. */
   readonly ifSkipped: (() => void)[] = [];
@@ -67,7 +67,7 @@ export class UndoPlan {
   /** The documents that stay as they are. */
   readonly #left = new Set<PlannedUndo>();
 
-  /** @param cascades H32. Whether the hub's cascade follows if the undo removes a document of a collection */
+  /** @param cascades whether the hub's cascade follows if the undo removes a document of a collection */
   constructor(
     writer: DocumentWriter,
     definitions: Definitions,
@@ -98,7 +98,7 @@ export class UndoPlan {
       const present = this.#writer.stored(logged.collection, logged.id);
       const version = yield* withMoves(yield* concurrent.completed(logged, present), lineages);
       const undo = new PlannedUndo(version, present, serverWritesSince(version, this.#definitions));
-      // X14. The history has a document until its tombstone is in the log.
+      // The history still has a document whose erasure is requested, until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
       if (present && !this.#writer.decides(present, []))
@@ -160,7 +160,7 @@ export class UndoPlan {
     if (!undo.writes()) this.#left.add(undo);
   }
 
-  /** H27. What comes back obeys the `onRemove` of targets that stay away. */
+  /** A restored document obeys the `onRemove` of each target that stays removed, so no reference dangles. */
   #needTargets(undo: PlannedUndo): void {
     for (const link of undo.gained) {
       const { onRemove, mustExist } = link.reference;
@@ -199,7 +199,7 @@ export class UndoPlan {
     return log === undefined || (log === touch.log ? position > touch.position : erased.time > touch.time);
   }
 
-  /** H27, H41. A document stays if a person has referred to it since, or to a sink's dependent of it. */
+  /** The undo of a creation keeps the document if a person has referred to it since, or to a sink's dependent of it. */
   *#keepReferred(removals: readonly PlannedUndo[], ofSinks: SinkReferences): Steps<void> {
     const met = new Set<string>();
     let going: Going = new Map(removals.map((undo) => [keyOf(undo.version), { name: undo.version, causes: [undo] }]));
@@ -256,14 +256,14 @@ export class UndoPlan {
     return false;
   }
 
-  /** H32. Whether the last write to a document was the undo of a cascade. */
+  /** Whether the last write to a document was the undo of a cascade. */
   #isBackFromCascade(document: DocumentName): boolean {
     const [newest] = this.#versions.ofDocument(document);
     const [undone] = (newest?.undoes && this.#versions.ofTransaction(newest.undoes)) || [];
     return undone?.author === authorOfJob(cascadesJob);
   }
 
-  /** H28. The later updates of a Yjs text build on the earlier updates, and would not show without them. */
+  /** Keeps an update of a Yjs text if later updates follow it: they build on it, and would not show without it. */
   *#keepTextEdits(removals: readonly PlannedUndo[]): Steps<void> {
     const isContinued = new Map<string, boolean>();
     for (const undo of removals) {

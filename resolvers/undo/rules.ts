@@ -1,5 +1,5 @@
 /**
- * H29. Today's rules judge a user's undo as the writes that it makes. As in a removal, they do not judge what follows
+ * Today's rules judge a user's undo as the writes that it makes. As in a removal, they do not judge what follows
  * from `onRemove`. One refusal refuses the whole undo.
  */
 import type { Principal } from '../../access/principal.ts';
@@ -27,7 +27,7 @@ import { equalValues } from '../../replica/values/value.ts';
 import { type Asker, isOpenTo } from '../open-collections.ts';
 import type { PlannedUndo } from './plan.ts';
 
-/** H30. The error names no document and no field. */
+/** The error names no document and no field, as these may be hidden from the user. */
 export function undoRefused(cause?: unknown): ForbiddenError {
   const failures = cause instanceof Refusal ? cause.members.rules : [];
   const mutations = new Set(failures.flatMap((failure) => (failure.failed === 'through' ? failure.mutations : [])));
@@ -77,7 +77,7 @@ export class UndoRules {
     const { kind, present, before, after } = undo;
     const paths = [...undo.changes, ...undo.skipped].map(({ path }) => path).filter((path) => this.#isOwn(undo, path));
     this.#met.set(keyOf(undo.version), undo);
-    // H36. The undo of an idle version writes no value, and has no document to judge.
+    // The undo of a removal that found its document gone writes no value, and has no document to judge.
     if (paths.length === 0 || !(present ?? after ?? before)) return;
     this.#judged.add(undo);
     if (kind === 'created' && undo.writes()) return;

@@ -16,7 +16,7 @@ export function serverWritesSince(undone: DocumentVersion, definitions: Definiti
   return {
     isStamp: (path) => (definition && serverFieldAt(definition, path))?.on === 'write',
     isSetByServer: (path) => (definition && serverFieldAt(definition, path)) !== undefined,
-    // O32. A sink does not react to its own writes.
+    // A sink does not react to its own writes.
     isOfSink: ({ author }) => author !== undone.author && authorsOfSinks(definitions).has(author),
     migrated: (document) =>
       document && definition?.migrate ? backfilled(definition, asStored(document)) : storedRoot(document),

@@ -1,4 +1,4 @@
-/** H41. The references that sinks have written to the documents of a transaction. */
+/** The references that sinks have written to the documents of a transaction. */
 import { authorsOfSinks } from '../../access/sink-authors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
@@ -15,7 +15,7 @@ export class SinkReferences {
   readonly #first: DocumentVersion;
   readonly #lineages: Lineages;
   readonly #definitions: Definitions;
-  /** A document's links are asked for in a row. `later` is undefined if the log lacks one of its writes (H22). */
+  /** A document's links are asked for in a row. `later` is undefined if the log lacks one of its writes. */
   #last: { readonly key: string; readonly later: LaterWrites | undefined } | undefined;
 
   /** @param first the first version of the undone transaction */

@@ -1,4 +1,4 @@
-/** One run of an undo: it finds the transaction, and plans, judges and makes the writes. docs/internals/undo.md */
+/** One run of an undo: it finds the transaction, and plans, judges and makes the writes. */
 import { authorOf } from '../../access/author.ts';
 import { detach } from '../../access/dependents.ts';
 import { putRecord } from '../../access/erasure.ts';
@@ -28,11 +28,11 @@ export interface UndoArguments {
   readonly collection?: string | null | undefined;
   /** At most so many documents are written. */
   readonly first?: number | null | undefined;
-  /** H44. Nothing is written if anything would be skipped. */
+  /** Nothing is written if anything would be skipped. */
   readonly whole?: boolean | null | undefined;
 }
 
-/** H30. Has only what the principal sees. */
+/** The result of an undo, with only the documents and fields that the principal may read. */
 export interface Undone {
   readonly written: readonly PlannedUndo[];
   readonly skipped: readonly (PlannedUndo['skipped'][number] & Pick<PlannedUndo, 'version'>)[];
@@ -57,7 +57,8 @@ export function* takeBack(
   const { definitions, replica } = context;
   const [{ transaction: undoes }, versions] = [asked, keptVersions(context)];
   const first = firstVersion(versions, undoes, context);
-  // H25. The history lacks an undecided undo. After this read, the commit waits for it, and runs again (C10).
+  // An undo that is not in the log yet is missing from the history. This read makes the commit wait for it, and run
+  // again.
   writer.get(lastUndo.collection, lastUndo.id);
   writer.require(lastUndo.collection, lastUndo.id);
   const lineages = new Lineages(versions);
@@ -129,12 +130,12 @@ export function* takeBack(
     }
   };
   yield* each(planned, report, undoneAtOnce);
-  // H30. An empty answer would say that all is undone already.
+  // An empty answer would say that all is undone already.
   if (isHeldUp && skipped.length === 0) throw undoRefused();
   return { written: written.filter((undo) => shown.has(undo)), skipped };
 }
 
-/** H30. To a user, the transaction of somebody else is unknown. */
+/** To a user, the transaction of somebody else is unknown. */
 function firstVersion(versions: Versions, transaction: string, { principal, replica }: Context): DocumentVersion {
   const [found, { isUnlimited }] = [versions.ofTransaction(transaction), replica.rights];
   const [first] = found ?? [];
@@ -152,7 +153,10 @@ function firstVersion(versions: Versions, transaction: string, { principal, repl
   return first;
 }
 
-/** H44. @throws {UndoUnavailableError} @throws {ForbiddenError} a part may stay that no skip would list */
+/**
+ * With `whole`, refuses an undo that could leave a part which `skipped` would not list.
+ * @throws {UndoUnavailableError} @throws {ForbiddenError}
+ */
 function checkWhole(
   first: DocumentVersion,
   planned: readonly PlannedUndo[],
@@ -160,11 +164,11 @@ function checkWhole(
   { replica }: Context,
 ): void {
   if (planned.length < first.documents) {
-    // H30. The erased document may have been hidden.
+    // A user gets no reason, as the erased document may have been hidden from them.
     if (!replica.rights.isUnlimited) throw undoRefused();
     throw new UndoUnavailableError('a document of this transaction was erased: undo the rest without whole');
   }
-  // H31. A site decides about all documents but those that it shares with its hub.
+  // A site decides about all documents but those that it shares with its hub.
   const isHubsToRemove = (undo: PlannedUndo) =>
     undo.kind === 'removed' && undo.writes() && undo.present && !writer.decides(undo.present, []);
   if (planned.length > 1 && planned.some(isHubsToRemove))
@@ -173,11 +177,17 @@ function checkWhole(
     );
 }
 
-/** H25. Increments merge with anything. A large undo would never count while others write to any of its documents. */
+/**
+ * Whether the undo requires a document to be unchanged. Increments merge with anything, and a large undo would never
+ * commit while others write to any of its documents.
+ */
 const needsCondition = ({ kind, changes }: PlannedUndo, documents: number): boolean =>
   kind !== 'updated' || (documents <= undoLimits.requiredDocuments && changes.every(({ by }) => by === undefined));
 
-/** H31. Each claim takes a few old claims away, so they do not pile up. */
+/**
+ * Claims the undo of an increment, so that a spoke's concurrent undo does not take it back again. Each claim deletes a
+ * few old ones, so they do not pile up.
+ */
 function claim(writer: DocumentWriter, { collection, id }: DocumentName): void {
   const [first, second, third] = writer.all(collection);
   for (const old of [first, second, third])

@@ -103,7 +103,7 @@ export function undoableTransactions(_: unknown, search: Search, context: Contex
   return context.turns.run(listed(search, context));
 }
 
-/** H33. Leaves out the undos of listed transactions, so a second run takes back nothing that the first has mended. */
+/** Leaves out the undos of listed transactions, so a second run takes back nothing that the first has mended. */
 function* listed({ subject, collection, after, ...search }: Search, context: Context): Steps<UndoableTransactions> {
   const [versions, since] = [keptVersions(context), Date.parse(search.since)];
   if (collection) yield* checkSpelling(collection, context);
@@ -125,7 +125,7 @@ function* listed({ subject, collection, after, ...search }: Search, context: Con
       break;
     }
     hasRefreshes ||= version.isFromHub;
-    // The hub's cascades come back after their parent (H32), and a completion with its removal (H35).
+    // The hub's cascades come back after their parent, and a completion with its removal (H35).
     const isListed = !version.isFromHub && version.author !== ofCascades && version.author !== completionAuthor;
     if (transaction !== last?.transaction && isListed && isWanted(version)) {
       const undone = firstOf(version.undoes);

@@ -60,7 +60,9 @@ function referringView(builder: Builder, names: ApiNames): Builder {
 const renamed = (fields: () => FieldMap, nameOf: (name: string) => string) => (): FieldMap =>
   Object.fromEntries(Object.entries(fields()).map(([name, field]) => [nameOf(name), field]));
 
-/** V81. For collections: besides, the types and fields that they generate yield to those of custom resolvers. */
+/**
+ * The builder for collections. Their generated types and fields get other names if custom resolvers have taken theirs.
+ */
 export function collectionsView(builder: Builder, names: ApiNames): Builder {
   const referring = referringView(builder, names);
   const store = referring.configStore;

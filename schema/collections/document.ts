@@ -28,7 +28,7 @@ export function addTypedDocument(
     interfaces: ['Node'],
     description: definition.description ?? `A document of the collection \`${name}\`.`,
   });
-  // V81. Only fields that are added this way yield their names.
+  // Only fields that are added this way can give up their names to the app's own fields.
   builder.objectFields(ref, (t) => ({
     id: t.id({ description: globalIdDescription, resolve: globalId }),
     _id: t.id({ description: 'The id in the collection; it never changes.', resolve: ({ document }) => document.id }),

@@ -72,7 +72,7 @@ export function documentInput(builder: Builder, definition: CollectionDefinition
   return addInput(builder, definition, `${type}Input`, description, documentFields(type, fields, types));
 }
 
-/** Adds `PersonCreateInput`. D13. With `migrate`, no field is non-null: the function may fill what an old app lacks. */
+/** Adds `PersonCreateInput`. With `migrate`, no field is non-null: the function may fill what an old app lacks. */
 export function creationInput(builder: Builder, definition: CollectionDefinition, types: SharedTypes) {
   const { name, type, fields, migrate } = definition;
   const own = migrate ? documentFields(type, fields, types) : creationFields(builder, type, fields, types);

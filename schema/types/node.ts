@@ -11,7 +11,7 @@ export const implementsNode = (type: unknown, names: ApiNames): boolean =>
   isObjectType(type) && type.getInterfaces().some(({ name }) => name === names.builtIn('Node'));
 
 export function addNode(builder: Builder, names: ApiNames): void {
-  // V81. A type whose own `id` is not `ID!` is no `Node`, so these queries cannot return its documents.
+  // A type whose own `id` is not `ID!` is no `Node`, so these queries cannot return its documents.
   const ifNode = (node: nodes.Node | undefined, schema: GraphQLSchema) =>
     node && 'definition' in node && !implementsNode(schema.getType(node.definition.type), names) ? undefined : node;
 

@@ -26,7 +26,7 @@ const descriptionType = z.object({
   isComplete: z.boolean().optional(),
   /** The hashes of the files that its attachments have. */
   files: z.array(z.string()).optional(),
-  /** X17. Backups with the same hash have the same erasures. */
+  /** Backups with the same hash have the same erasures. */
   erasures: z.string().optional(),
   /** The same in all backups that the schedule of one site has made. Those of the command have none. */
   series: z.string().optional(),

@@ -1,6 +1,8 @@
 /**
  * The job that makes the backups of BACKUP_SCHEDULE, at the one replica that holds its lease.
- * docs/internals/schedules.md, "Backups".
+ *
+ * A schedule deletes only backups of its own series, and refuses a place whose newest backup has another. Otherwise a
+ * server that has lost its disk would write empty backups, and a restore would take one of those.
  */
 
 import { backupLimits } from '../../common/limits/backups.ts';

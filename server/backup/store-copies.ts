@@ -86,7 +86,10 @@ export class StoreCopies {
     await folder.copyTo(target);
   }
 
-  /** X25. A backup with erased bytes is better than no backup, so a problem ends the wait. */
+  /**
+   * Waits until the replica has deleted the bytes of erased documents. A backup with such bytes is better than none, so
+   * a problem ends the wait.
+   */
   async #awaitForgetting(waitMilliseconds: number, signal: AbortSignal): Promise<void> {
     const { store, timers } = this.#options;
     const isWorking = ([own] = store.replica.forgetting.status().replicas) => own?.state === 'WORKING' && !own.problem;

@@ -1,4 +1,7 @@
-/** The ways in which a request names its session of Better Auth: a cookie, or the token of the plugin `bearer`. */
+/**
+ * The ways in which a request identifies its session of Better Auth: a cookie, or the token of the plugin `bearer`. API
+ * keys are refused: each check would use up a part of the key's quota, and rules know nothing of its permissions.
+ */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { AuthContext, BetterAuthOptions } from 'better-auth';
 import { makeSignature } from 'better-auth/crypto';

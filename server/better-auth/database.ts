@@ -1,4 +1,12 @@
-/** Runs the reads, writes and transactions of Better Auth at a replica: docs/internals/better-auth.md. */
+/**
+ * Runs the reads, writes and transactions of Better Auth at a replica. Better Auth expects one order of writes, so that
+ * two sign-ups with one address make one user, and a one-time link works once.
+ * - A browser's request has no causality token, so the replica reads the log to its end before each statement. If it
+ *   cannot, a search for a secret row that finds nothing fails, or a new session would pass for an invalid one.
+ * - A write is conditional on its row being unchanged, so a disconnected replica refuses it. Only the renewal and the
+ *   deletion of a session have no condition. If these two merge, the remnant has no token, and signs nobody in.
+ * - The conditions cover only written rows and their unique values, not the rows that were only read.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { GuardedWriter } from '../../access/guarded-writer.ts';

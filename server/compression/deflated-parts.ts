@@ -1,4 +1,7 @@
-/** V122. The blocks of a shared part, compressed once for all responses in which the same part precedes it. */
+/**
+ * The DEFLATE blocks of a part that several responses share. They are compressed once for all responses in which the
+ * same part precedes it.
+ */
 import { constants, deflateRawSync } from 'node:zlib';
 import { dictionaryBytes, nextDictionary } from '../../common/bulk-format.ts';
 import { memoized } from '../../common/memoized.ts';

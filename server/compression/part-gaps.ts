@@ -1,4 +1,4 @@
-/** V122. What stands in an event of `sync` for a part that other devices get, too. */
+/** The placeholders in an event of `sync` for the parts that other devices get too. */
 import { randomUUID } from 'node:crypto';
 import type { SharedJson } from '../../resolvers/sync/shared-json.ts';
 

@@ -1,5 +1,5 @@
 /**
- * V47. Takes the secrets (L81) out of the results of `sync`, so that the rest can be compressed. Rows are JSON, whose
+ * Takes the secrets (L81) out of the results of `sync`, so that the rest can be compressed. Rows are JSON, whose
  * names no alias can change. Whatever this file does not understand counts as a secret.
  */
 import { type FieldNode, Kind, type SelectionSetNode, valueFromASTUntyped } from 'graphql';

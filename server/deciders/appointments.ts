@@ -1,4 +1,8 @@
-/** S40, S45. The hub appoints the decider of each part of a key, and hands parts over. */
+/**
+ * The hub appoints the decider of each part of a unique key, and hands parts over (S42). A part is the set of values
+ * that agree in the fields which a spoke's scope fixes, such as all receipts of one store. The next decider begins only
+ * after the old one has released the part, which follows its earlier writes to the hub.
+ */
 import { namesOf } from '../../definitions/unique-keys.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';

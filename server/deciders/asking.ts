@@ -75,9 +75,9 @@ export class Asking {
     return answer;
   }
 
-  /** S43. Waits until this site has the outcome of a write that it has granted. @throws {StoreUnavailableError} */
+  /** Waits until this site has the outcome of a write that it has granted. @throws {StoreUnavailableError} */
   async awaitRelease(subject: string, isReserved: (read: Read) => boolean): Promise<void> {
-    // S13. A large refresh may take the request away before it brings the document.
+    // A large refresh may take the request away before it brings the document.
     const holds = (read: Read) => this.#replica.isWhole && !isReserved(read);
     const milliseconds = deciderLimits.answerMilliseconds;
     if (await this.#until({ milliseconds, collection: requestsCollection, holds })) return;
@@ -114,7 +114,7 @@ export class Asking {
   }
 }
 
-/** S43. If the removal fails, the site removes the requests when they are old. */
+/** If the removal fails, the site removes the requests when they are old. */
 export function withdraw(replica: Replica, requests: readonly { readonly id: string }[]): void {
   writeEach(replica, requests, (writer, { id }) => writer.remove(requestsCollection, id)).catch(() => {});
 }

@@ -1,4 +1,4 @@
-/** S40 to S44. The parts of keys that the scope of a spoke fixes, and the system documents that it gets for them. */
+/** The parts of keys that the scope of a spoke fixes, and the system documents that it gets for them. */
 
 import { textOf } from '../../access/text.ts';
 import { haveMinimums } from '../../definitions/counter-minimums.ts';
@@ -25,7 +25,7 @@ import { lastNumbersCollection } from '../../resolvers/constraints/last-numbers.
 import { shadowKeyOf, shadowValues } from '../../resolvers/constraints/shadows.ts';
 import { fixedTagsOf, keyOfMinimums, writtenMinimums } from './minimum-parts.ts';
 
-/** S45. A spoke says here that it has let go of a part. */
+/** A spoke writes here that it has stopped deciding a part. */
 export const releasesCollection = '__keyReleases';
 
 /** A key of a collection that a spoke may write. */
@@ -43,7 +43,7 @@ export function writtenKeys(definitions: Definitions, scope: Spoke['scope']): re
     const conditions = filter ? fixedBy(filter).filter(({ value }) => value !== null) : [];
     return (definition ? uniqueKeysOf(definition) : []).map((key) => {
       const found = dividingFields(key).map((field) =>
-        // C27. A scope fixes only one spelling of a text, so it never divides a field that ignores case.
+        // A scope fixes only one spelling of a text, so it never divides a field that ignores case.
         conditions.find((condition) => equalValues(condition.path, keyedPath(field))),
       );
       return { key, fixed: found.map((one) => one?.value), filters: found.filter((one) => one !== undefined) };

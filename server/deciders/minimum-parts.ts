@@ -1,5 +1,5 @@
 /**
- * S80. The minimums of a collection count as one key, which the hub divides into parts as it does a unique key. Its
+ * The minimums of a collection count as one key, which the hub divides into parts as it does a unique key. Its
  * fields are those that the scopes of spokes fix, so the values of a document say which site decides its minimums.
  */
 import { hash } from 'node:crypto';

@@ -7,7 +7,7 @@ import type { Touched } from '../../replica/query/live/watches.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 
-/** The work may run several times. It runs at the end of a run, where a commit can wait for an index (C25). */
+/** The work may run several times. It runs at the end of a run, where a commit can wait for an index. */
 export async function write(replica: Replica, work: (writer: DocumentWriter) => Steps<void>): Promise<void> {
   const transaction = replica.begin();
   try {

@@ -1,4 +1,4 @@
-/** X17, X18. The erasures that a restore has carried into a backup's store, and that the job repeats. */
+/** The erasures that a restore has carried into a backup's store, and that the job repeats. */
 import { endedAtSpokeCollection } from '../../access/ended-sessions.ts';
 import { nextRound, putRecord, queueFiles, requestErasure } from '../../access/erasure.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';

@@ -1,4 +1,7 @@
-/** X8. System documents with copies of values: a backlog, refused writes, requests and dead letters. */
+/**
+ * Finds and erases the copies of values in system documents: a spoke's backlog, refused writes, requests and dead
+ * letters.
+ */
 import { putRecord } from '../../access/erasure.ts';
 import { ownershipsOf, ownersOf } from '../../definitions/owners.ts';
 import { memberAt } from '../../definitions/required.ts';
@@ -113,7 +116,7 @@ function backlogCopy(site: Site, record: StoredDocument): readonly Copy[] {
   const written = delta.operations.filter(({ operations }) => operations.some(({ path }) => path.length > 0));
   const scrub: Copy['scrub'] = (writer, isErased) => {
     const erased = new Set(written.filter((_, index) => isErased(index)));
-    // S12. The other documents keep their indexes.
+    // An erased document stays in the list without operations, so the others keep their indexes.
     const operations = delta.operations.map((one) => (erased.has(one) ? { ...one, operations: [] } : one));
     const { state } = backlogDocument({ ...delta, operations }, wasVoid, bytesBefore);
     putRecord(writer, record.collection, record.id, fieldsOf({ ...record, state }));
@@ -144,12 +147,15 @@ export function tombstoneOfRequest(site: Site, request: StoredDocument): Tombsto
   return holder && tombstoneAt(statesOf(site.replica.watches.reader), holder, request.state.lastStamp?.time ?? 0);
 }
 
-/** S43. The asking site removes its request only after the write, so that removal may come after the forgetting. */
+/**
+ * The asking site removes its request only after the write, which may be after the forgetting. So the erasure removes
+ * it.
+ */
 function keyRequestCopy(site: Site, record: StoredDocument): readonly Copy[] {
   const holder = holderOf(site, fieldsOf(record));
   const time = record.state.lastStamp?.time ?? 0;
   const tombstone = tombstoneOfRequest(site, record);
-  // X4. A later request may reserve its values for a new document.
+  // A later request may reserve its values for a new document.
   if (!holder || !tombstone || time > tombstone.time) return [];
   const scrub: Copy['scrub'] = (writer) => void writer.remove(record.collection, record.id);
   return [{ record, scrub, sightings: [sightingIn(site, holder, time)] }];

@@ -1,4 +1,4 @@
-/** X7. Erases the attachments that only erased documents have used. */
+/** Erases the attachments that only erased documents have used. */
 
 import { uploadId } from '../../access/attachments.ts';
 import { putRecord } from '../../access/erasure.ts';
@@ -65,7 +65,10 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
   });
 }
 
-/** X49. Waits for a replica that is cut off, to which the device may have sent a later write. */
+/**
+ * Erases the unused uploads that were meant for erased documents. It waits while any replica is disconnected, as the
+ * device may have sent a later write there.
+ */
 export async function discardStranded(replica: Replica, now: number): Promise<void> {
   const due: string[] = [];
   for await (const { id } of documentsOf(replica, strandedCollection)) {
@@ -97,7 +100,7 @@ export async function lostFiles(replica: Replica): Promise<readonly Finding[]> {
   return found;
 }
 
-/** X48. Any user can name a file in a late write, which must not take it from others who have uploaded it. */
+/** Any user can name a file in a late write, which must not take it from others who have uploaded it. */
 function hasOtherUploader(writer: DocumentWriter, id: string, notes: readonly DocumentName[]): boolean {
   const { isLate, isDiscarded } = fieldsOf(writer.stored(erasedFilesCollection, id));
   const uploaders = notes.filter(({ collection }) => collection === uploadsCollection).length;

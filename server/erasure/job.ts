@@ -125,7 +125,8 @@ export class ErasureJob {
         if (erasure.problem === null || timers.now() >= (this.#retries.get(key) ?? 0)) removing.push(erasure);
         else await this.#tellHub(erasure, erasure.problem);
       }
-      // X6. Healing brings writes that no running replica has seen arrive.
+      // A healed log may have late writes that no running replica has noticed, so each recent erasure gets another
+      // round.
       else if (erasure.log !== log && isRecent) await this.#write((writer) => nextRound(writer, key));
       else if (await this.#isJustForgotten(erasure)) forgotten.push(erasure);
     }
@@ -150,7 +151,11 @@ export class ErasureJob {
     return isDone && !isForgotten;
   }
 
-  /** X9. @param obstacle null once this spoke has finished @returns undefined if the hub knows it already */
+  /**
+   * Reports this spoke's progress to its hub (X9).
+   * @param obstacle null once this spoke has finished
+   * @returns undefined if the hub knows it already
+   */
   #tellHub({ key, follows }: Erasure, obstacle: string | null): Promise<void> | undefined {
     const { hub, watches } = this.#options.replica;
     const spoke = hub.status?.name;
@@ -176,7 +181,7 @@ export class ErasureJob {
       let problem: string | undefined;
       for (const batch of inBatches(tasks)) problem = (await this.#perform(erasure, survey, batch)) ?? problem;
       if (problem === undefined) continue;
-      // X12. A refusal must not keep the bytes of the other documents.
+      // If the app refuses to erase some documents, the bytes of the others are still deleted.
       const { counts } = erasureIn(erasure.key, replica.watches.reader.get(erasuresCollection, erasure.key));
       if (problem !== erasure.problem || !equalValues(counts, erasure.counts))
         await this.#forget([erasure], await Survey.of(this.#options), false);
@@ -192,7 +197,10 @@ export class ErasureJob {
     if (problem !== erasure.problem) await this.#write((writer) => saveErasure(writer, erasure.key, { problem }));
   }
 
-  /** S12. A refresh replays the unconfirmed writes, which would make new versions of erased documents. */
+  /**
+   * Waits until the hub has confirmed this spoke's writes. A refresh replays unconfirmed ones (S12), which would make
+   * new versions of erased documents.
+   */
   async #awaitBacklog(): Promise<boolean> {
     const { replica, timers } = this.#options;
     const { lookMilliseconds, retryMilliseconds } = erasureLimits;
@@ -203,7 +211,10 @@ export class ErasureJob {
     return hub.settled >= newest;
   }
 
-  /** X12. A refused batch is halved, so a refusal keeps only its own document. @returns a refusal */
+  /**
+   * Erases a batch. One that the app refuses is halved, so a refusal keeps only its own document.
+   * @returns the reason of a refusal
+   */
   async #perform(erasure: Erasure, survey: Survey, tasks: readonly Task[]): Promise<string | undefined> {
     const site = this.#options;
     const constrained = constraining(site.definitions, new Asker(site.replica, site.definitions));
@@ -257,7 +268,7 @@ export class ErasureJob {
     );
   }
 
-  /** X7. Each replica deletes files by itself, but a round ends only once they are gone. @returns whether they are */
+  /** Each replica deletes files by itself, but a round ends only once they are gone. @returns whether they are */
   async #deleteFiles(erasures: readonly Erasure[]): Promise<boolean> {
     const { timers, deleteFiles } = this.#options;
     try {

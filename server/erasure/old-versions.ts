@@ -1,4 +1,4 @@
-/** X34. Deletes what buckets with versioning keep of the objects that erasures have deleted. */
+/** Deletes what buckets with versioning keep of the objects that erasures have deleted. */
 import { erasureLimits } from '../../common/limits/erasure.ts';
 import { tombstonesCollection } from '../../replica/erasure/tombstones.ts';
 import { logOfKey, logsFolder } from '../../replica/log/bucket-keys.ts';
@@ -46,7 +46,7 @@ async function* ofFiles(
   for await (const tombstone of documentsOf(replica, tombstonesCollection)) {
     const { sha256, erasure } = fieldsOf(tombstone);
     if (typeof sha256 !== 'string' || !keys.has(String(erasure))) continue;
-    // X7. Another attachment may have the same bytes.
+    // Another attachment may have the same bytes.
     if (attachmentsWith(replica.watches.reader, sha256).next().done) yield* versions.deleteOldOfBlob(sha256);
   }
   // No record tells which file a deleted upload had, and no upload needs an old version.
@@ -60,7 +60,7 @@ async function* ofSnapshots(
   const { snapshotBucket, formerSnapshotBucket, namespace } = configuration;
   const { leftSnapshots = '' } = replica.forgetting.status();
   const folder = `${namespace}/`;
-  // N8. A log that the site has left alone may belong to another site.
+  // A log that the site has left alone may belong to another site.
   const isOwn = (key: string) => {
     const log = logOfKey(key.slice(folder.length));
     return log !== undefined && !leftSnapshots.includes(`${logsFolder}${log}/`);

@@ -1,4 +1,4 @@
-/** X11. Finds what an erasure has yet to do, owners before their dependents, and does one task of it. */
+/** Finds what an erasure has yet to do, owners before their dependents, and does one task of it. */
 import { detach, referenceAt } from '../../access/dependents.ts';
 import { putRecord, queueFiles } from '../../access/erasure.ts';
 import type { Dependents } from '../../definitions/definitions.ts';
@@ -133,7 +133,7 @@ export function perform(writer: DocumentWriter, site: Site, erasure: Erasure, su
   const time = Math.max(ofHub?.time ?? writer.time, erasure.time);
   putRecord(writer, tombstonesCollection, tombstoneId(task), { collection, id, erasure: erasure.key, time });
   if (site.replica.hub.shares(collection) || !writer.remove(collection, id)) {
-    // X2. A transaction names only the documents for which it has operations.
+    // A transaction erases only the documents for which it has operations, so a missing one gets two that cancel out.
     writer.redo(collection, id, { kind: 'makeMap', path: [], isDefault: false });
     writer.redo(collection, id, { kind: 'remove', path: [] });
   }

@@ -1,4 +1,7 @@
-/** The record of an erasure, from which any replica continues its work. docs/internals/erasure.md, "Records". */
+/**
+ * The record of an erasure, from which any replica continues its work. See docs/internals/formats.md, "System
+ * collections".
+ */
 import { putRecord } from '../../access/erasure.ts';
 import { erasureLimits } from '../../common/limits/erasure.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
@@ -17,7 +20,7 @@ export interface Site {
   readonly definitions: Definitions;
 }
 
-/** X34. The old versions that buckets have refused to delete. */
+/** The old versions that buckets have refused to delete. */
 export type KeptVersions = Readonly<{ addresses: readonly string[]; unlisted: number; reason: string }>;
 
 type Fields = Readonly<{
@@ -73,7 +76,7 @@ export const erasureIn = (key: string, record: StoredDocument | undefined): Eras
   key,
 });
 
-/** X1. Each transaction of the job has a condition on the record, so two holders of the lease do no work twice. */
+/** Each transaction of the job has a condition on the record, so two holders of the lease do no work twice. */
 export function lockErasure(writer: DocumentWriter, key: string): Erasure {
   writer.require(erasuresCollection, key);
   return erasureIn(key, writer.stored(erasuresCollection, key));

@@ -1,4 +1,4 @@
-/** X13. Tells the admin how far erasures are, and which places they do not reach. */
+/** Tells the admin how far erasures are, and which places they do not reach. */
 
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
@@ -128,7 +128,7 @@ export class Reports implements ErasureReports {
     });
   }
 
-  /** X34 */
+  /** The old versions that a bucket with versioning may still keep of erased objects. */
   #oldVersions({ keptVersions, forgotten, round }: Erasure): readonly ErasurePlace[] {
     const { bucket, snapshotBucket } = this.#options.configuration;
     const place = 'old versions in a bucket';

@@ -1,4 +1,7 @@
-/** X11. Reads all that a site remembers of documents beside their present states, as no index has their references. */
+/**
+ * Finds the last known owners of the documents that no index has: it reads the history, stored events and other copies
+ * of values.
+ */
 
 import { erasureLimits } from '../../common/limits/erasure.ts';
 import { eventLimits } from '../../common/limits/sinks.ts';

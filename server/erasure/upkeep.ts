@@ -89,7 +89,7 @@ export class ErasureUpkeep {
     }
   }
 
-  /** X18. Resolves once a restored site may serve. @throws {StoreUnavailableError} the server stops first */
+  /** Resolves once a restored site may serve. @throws {StoreUnavailableError} the server stops first */
   async repeated(): Promise<void> {
     const { replica, timers, jobs, logger } = this.#options;
     const awaited = awaitedErasures(replica.watches.reader);
@@ -145,12 +145,12 @@ export class ErasureUpkeep {
       for await (const record of records) {
         const { collection, id, sha256, subject, time } = fieldsOf(record);
         const erasedAt = millisecondsOf(Number(time));
-        // U5. The collector deletes what is older.
+        // The collector of unused files deletes the bytes of older erasures.
         if (timers.now() - erasedAt > attachmentLimits.expiredKeepMilliseconds) continue;
         if (record.collection === erasuresCollection && subject && !reader.get(String(collection), String(id)))
           subjects.add(subject);
         else if (typeof sha256 === 'string') {
-          // X7. Another attachment may have the same bytes.
+          // Another attachment may have the same bytes.
           if (attachmentsWith(reader, sha256).next().done) await attachments.eraseBlob(sha256, erasedAt);
           if (recordOf(reader, String(id)) === undefined) files.add(id);
         } else this.#noteIfLate(record);
@@ -177,7 +177,7 @@ export class ErasureUpkeep {
       }
   }
 
-  /** X6. A key request that a spoke's backlog brings after the forgetting leaves its values in the hub's log. */
+  /** A key request that a spoke's backlog brings after the forgetting leaves its values in the hub's log. */
   #noteLateRequests(): void {
     const requests = this.#endedRequests.splice(0);
     if (this.#options.replica.hub.status) return;
@@ -192,7 +192,9 @@ export class ErasureUpkeep {
     lateWrites.set(erasure, lateWrites.get(erasure) ?? []);
   }
 
-  /** X6 */
+  /**
+   * Starts another round of each erasure that got a late write, whose bytes are in the log and must be forgotten too.
+   */
   async #reportLateWrites(): Promise<void> {
     const { replica } = this.#options;
     const { lateWrites } = replica.erasures;

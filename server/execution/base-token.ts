@@ -1,6 +1,6 @@
 /**
- * W4. A mutation waits for the token on which it is based, and then runs whether or not the token has come. It covers
- * less then, and so loses nothing.
+ * A backdated mutation waits for the token on which it is based, and then runs even if that version has not arrived
+ * (W4). It then replaces fewer values, and so loses nothing.
  */
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
@@ -61,7 +61,7 @@ export async function runAfterBase(
 
 function mayGetLater(replica: Replica, token: Token): boolean {
   if (!replica.status.connected) return true;
-  // S19. What a spoke lacks of another site's token comes with its hub.
+  // A spoke that lacks another site's version may still get it from its hub (S19).
   const spoke = replica.hub.status?.name;
   return spoke !== undefined && spoke !== token.spoke?.name;
 }

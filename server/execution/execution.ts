@@ -74,9 +74,9 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   readonly secrets?: Secrets | undefined;
   /** Throws while the server takes no mutations, although its replica does. */
   readonly checkWritable?: () => void;
-  /** S13. Why a new spoke serves nothing yet, although its replica is ready. */
+  /** Why a new spoke serves nothing yet, although its replica is ready. */
   readonly awaited?: () => string | undefined;
-  /** P110. Undefined without MAX_CUT_OFF_SECONDS. */
+  /** Undefined without MAX_CUT_OFF_SECONDS. */
   readonly cutOff?: { readonly problem: string | undefined } | undefined;
 }
 
@@ -134,7 +134,7 @@ export class Execution {
     return this.#options.replica.status.ready && this.#options.awaited?.() === undefined;
   }
 
-  /** P110. The error for everybody but the admin, while the server has been cut off for too long. */
+  /** The error for everybody but the admin, while the server has been cut off for too long. */
   cutOffErrorFor({ isAdmin, viewed }: Principal): StoreUnavailableError | undefined {
     const problem = this.#options.cutOff?.problem;
     return problem === undefined || isAdmin || viewed ? undefined : new StoreUnavailableError(problem);
@@ -319,7 +319,7 @@ export class Execution {
     throw new StoreUnavailableError(problem, {}, definition.operation === 'mutation' ? 'write' : 'read');
   }
 
-  /** E6. */
+  /** `setPresence` is not a write: it has no transaction and no cost, but its time is metered. */
   async #setPresence(operation: Operation, request: OperationRequest): Promise<Answer> {
     const { elapsed, observer, audit, failures } = this.#options;
     const begun = elapsed();
@@ -337,7 +337,7 @@ export class Execution {
     return { result, token: undefined };
   }
 
-  /** S18. Halfway through a large refresh, a spoke has parts of transactions. */
+  /** Halfway through a large refresh, a spoke has parts of transactions. */
   #awaitedBy(request: OperationRequest): readonly string[] {
     const { replica } = this.#options;
     const tokens = tokensOf(request);

@@ -49,7 +49,10 @@ export class Explainer {
     this.#scans = new OncePerShape(options.elapsed, telemetryLimits.scanWarningLines, Number.POSITIVE_INFINITY);
   }
 
-  /** Q15. Only those whom no rule limits get an explanation: its counts tell of documents that rules hide. */
+  /**
+   * Starts an operation's profile. Only callers whom no rule limits get an explanation, because its counts would reveal
+   * hidden documents.
+   */
   begin(request: OperationRequest): Profile {
     const { rightsOf, elapsed } = this.#options;
     const { principal } = request;
@@ -83,7 +86,10 @@ export class Explainer {
     this.slowest.add({ operation: operationText(schema, operation), plans, explain, milliseconds });
   }
 
-  /** Q16. A line has names from the operation and the definitions, and no values. */
+  /**
+   * Logs a slow operation. The line has names from the operation and the definitions, and no values, which may be
+   * private.
+   */
   #log({ definition }: Operation, profile: Profile): void {
     const { logger, slowMilliseconds = Number.POSITIVE_INFINITY } = this.#options;
     if (!profile.reads.some(isQuery)) return;

@@ -1,4 +1,4 @@
-/** V183. Which documents a spoke has, of those that a principal may see at the hub. */
+/** Which documents a spoke has, of those that a principal may see at the hub. */
 import type { Rights } from '../../access/rights.ts';
 import type { RuleFilter } from '../../access/rule-filter.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';

@@ -1,6 +1,6 @@
 /**
- * Q103. Rules and the reads of custom resolvers cannot pause. If one needs an unfinished index, the operation is
- *       abandoned without a commit, and runs again once the index is whole.
+ * Rules and the reads of custom resolvers cannot pause. If one needs an unfinished index, the operation is abandoned
+ * without a commit, and runs again once the index is whole.
  */
 
 import { indexLimits } from '../../common/limits/indexes.ts';
@@ -51,7 +51,7 @@ export class IndexPatience {
     await indexed;
     // Many operations may wait for one index, and must not all run in one turn.
     await turns.later();
-    // S18. Halfway through a large refresh, a spoke has parts of transactions.
+    // Halfway through a large refresh, a spoke has parts of transactions.
     if (!replica.isWhole) await replica.waitFor(replica.token, operationLimits.tokenWaitMilliseconds);
   }
 }

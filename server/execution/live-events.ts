@@ -200,9 +200,9 @@ export class EventExecutor implements TopicExecutor {
 
   #showInTurn(event: unknown, use?: PersonalUse, recorded?: (event: RecordedEvent) => void): MaybePromise<Result> {
     const { turns } = this.#services;
-    // L80. Large first events wait before they begin, so that each finds the heap as those before it have left it.
+    // Large first events wait for their turn, so that each one's heap check sees the memory that the earlier ones took.
     const admitted = () => (isWatched(event) && event.initial ? admissionOf(event.change.inserted, turns) : undefined);
-    // L89. A first event belongs to the start of its subscription.
+    // A first event waits among the requests, so that a new subscription does not wait behind all pending events.
     const line = isLiveResult(event) && event.initial ? 'requests' : 'events';
     return chained(chained(turns.pause(line), admitted), () => this.#show(event, use, recorded));
   }

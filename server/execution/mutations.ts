@@ -69,7 +69,7 @@ export class Mutations {
     return mayStrandFiles(replica, request) ? runMarkingFiles(replica, request, earlier, run) : run(earlier);
   }
 
-  /** X51. Whatever refuses a write to an erased document, its client must learn to delete the values. */
+  /** Whatever refuses a write to an erased document, its client must learn to delete the values. */
   async #runQueued(operation: Operation, request: OperationRequest, earlier: EarlierWrite): Promise<Result> {
     let erased: DocumentName | undefined;
     const onErased = (name: DocumentName) => {
@@ -90,8 +90,8 @@ export class Mutations {
   }
 
   /**
-   * W90. A custom resolver has thrown a temporary code. It is not in the way of other mutations, so no control is
-   * needed. On a server with plugins, the error may be theirs, and `QueuedWrites` judges it.
+   * Makes a repeated refusal final if a custom resolver has thrown a temporary code. Such an error cannot affect other
+   * mutations, so no control request is needed. With plugins, the error may be theirs, and `QueuedWrites` judges it.
    */
   async #judged(result: Result, request: OperationRequest): Promise<Result> {
     if (request.ofPlugins !== undefined || result.extensions?.causality) return result;
@@ -111,7 +111,7 @@ export class Mutations {
   #attempt(mutation: Mutation): Promise<Result> {
     const { operation, request, earlier } = mutation;
     const { replica } = this.#options;
-    // A27. Its idempotency key stays unused.
+    // A dry run leaves its idempotency key unused.
     if (isDryRun(request)) return this.#runIn(replica.begin(earlier), mutation);
     const key = idempotencyKeyOf(request);
     if (key !== undefined) return this.#runOnce(key, mutation);
@@ -206,7 +206,10 @@ export class Mutations {
     );
   }
 
-  /** V5. Refuses the commit if a former mutation of the chain may have been taken back. */
+  /**
+   * Refuses the commit if an earlier mutation of the batch may have been rolled back, because this one may build on it
+   * (V5).
+   */
   #follow({ withdrawn }: MutationChain, transaction: Transaction): void {
     if (withdrawn === undefined) return;
     const check = () => {

@@ -1,4 +1,7 @@
-/** X51. Tells whether a refused operation has no other work of its user than the upsert of an erased document. */
+/**
+ * Tells whether a refused operation does nothing but upsert an erased document, so that its client can delete all its
+ * values.
+ */
 import { Kind, valueFromASTUntyped } from 'graphql';
 import { isRecord } from '../../common/is-record.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';

@@ -71,7 +71,10 @@ export class Preparer {
   }
 }
 
-/** A48. A device that names no user keeps a visitor's rows and writes, whatever cookie its browser adds. */
+/**
+ * A device's request that states no user runs as a visitor's, whatever cookie its browser adds. The device would
+ * otherwise store the rows and writes of different users together.
+ */
 function withoutPresumedUser(request: OperationRequest, text: string): OperationRequest {
   const isVisitor = request.principal.isPresumed && (isFromDevice(request) || deviceDocuments.has(text));
   return isVisitor ? { ...request, principal: anonymous } : request;

@@ -1,8 +1,8 @@
 /**
  * The operations of presence, which are too frequent for the path of the others.
- * E6. `setPresence` has no transaction, idempotency key or cost, and is audited only if it fails. Its time is counted.
- * E7. An event of a room is the same for all who may read it, so it is executed and serialised once for each selection,
- *     whatever the rights of its readers are.
+ * - `setPresence` has no transaction, idempotency key or cost, and is audited only if it fails. Its time is counted.
+ * - An event of a room is the same for all who may read it, so it is executed and serialised once for each selection,
+ *   whatever the rights of its readers are.
  */
 import { type GraphQLSchema, Kind, type SelectionSetNode } from 'graphql';
 import { invariant } from '../../common/invariant.ts';

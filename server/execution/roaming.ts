@@ -1,5 +1,5 @@
 /**
- * Requests of a client that can work at a site which lacks writes of another linked site (S65). Other clients rely on
+ * Requests of a client that can work at a site which lacks writes of another linked site. Other clients rely on
  * each answer showing their earlier writes, so they wait for these as they do at any replica that is behind.
  */
 import { ReplicaBehindError, TidelineError, TokenUnreachableError } from '../../common/errors.ts';
@@ -18,7 +18,10 @@ const problems = {
   document: 'the mutation may need a document that only a linked site has: send it again when the sites are linked',
 };
 
-/** S66. The device keeps its address after this error, unlike after a replica that is behind. */
+/**
+ * This site lacks writes that the device has made at another. The device keeps its address after this error, unlike
+ * after a replica that is behind.
+ */
 class SiteBehindError extends TidelineError {
   readonly code = 'REPLICA_BEHIND';
   readonly #lacks: keyof typeof problems;

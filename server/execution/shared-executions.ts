@@ -1,6 +1,6 @@
 /**
- * A36. Readers with different rights share the execution of an event and its JSON, if their events are equal and each
- *      of its reads holds for both. Only the tags of their tokens differ (A7).
+ * Readers with different rights share the execution of an event and its JSON, if their events are equal and each of its
+ * reads holds for both. Only the tags of their tokens differ (A7).
  */
 import { randomUUID } from 'node:crypto';
 import type { ResultChange } from '../../replica/query/live/result-change.ts';

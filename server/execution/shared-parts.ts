@@ -1,4 +1,7 @@
-/** V122. A large event of `sync` is executed with gaps in the place of the parts that other devices get, too. */
+/**
+ * A large event of `sync` is executed with placeholders for the parts that other devices get too, which are encoded
+ * once.
+ */
 import { sharedJsonOf } from '../../resolvers/sync/shared-json.ts';
 import type { SyncEvent } from '../../resolvers/sync/sync-source.ts';
 import { partGap, type SharedPart } from '../compression/part-gaps.ts';

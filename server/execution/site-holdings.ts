@@ -1,4 +1,4 @@
-/** V183. Sends a client with a list of addresses to the site that has the documents of its operation. */
+/** Sends a client with a list of addresses to the site that has the documents of its operation. */
 import type { Holdings } from '../../access/holdings.ts';
 import type { Rights } from '../../access/rights.ts';
 import { seen } from '../../access/sight.ts';

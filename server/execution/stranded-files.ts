@@ -1,4 +1,4 @@
-/** X49. Marks the uploads of a device's mutation that has met an erased document. */
+/** Marks the uploads of a device's mutation that has met an erased document. */
 import { documentLimits } from '../../common/limits/documents.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import {

@@ -87,7 +87,7 @@ export class SubscriptionStarter {
     return started ?? (await this.start(prepared, reader));
   }
 
-  /** A49. Runs no resolver. @returns undefined unless an open topic shows the same */
+  /** Joins another user's topic, without running a resolver. @returns undefined unless an open topic shows the same */
   async #join(start: Start): Promise<Subscription | undefined> {
     const { prepared, reader, keys, subscriber } = start;
     const { operation, request } = prepared;
@@ -116,7 +116,7 @@ export class SubscriptionStarter {
     }
   }
 
-  /** A42. Whether a field was retired while the subscription waited. */
+  /** Whether a field was retired while the subscription waited. */
   #hasOtherRights({ prepared, rights }: Start): boolean {
     return this.#services.rightsOf(prepared.request.principal).key !== rights.key;
   }

@@ -1,6 +1,6 @@
 /**
- * Each device has its own scopes and token, so devices cannot share a payload (A36). But a small event of `sync` has
- * only scalars: it is executed once for an operation, with gaps, and the events of all devices fill these (V229).
+ * Each device has its own scopes and token, so devices cannot share an event's JSON. But a small event of `sync` has
+ * only scalars. So it is executed once for an operation, with placeholders, which the events of all devices fill.
  */
 import { LRUCache } from 'lru-cache';
 import { memoized } from '../../common/memoized.ts';

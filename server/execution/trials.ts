@@ -14,8 +14,8 @@ export interface TrialOptions {
 }
 
 /**
- * A25. The request with the principal as whom it acts. Its client, which pays for it, stays that of its sender.
- * A27. A dry run is for the admin, too: others could try passwords past a count of attempts, which is never stored.
+ * The request with the principal as whom it acts. Its client, which pays for it, stays that of its sender.
+ * A dry run is for the admin, too: others could try passwords past a count of attempts, which is never stored.
  * @throws {ForbiddenError} @throws {BadUserInputError}
  */
 export function asTried(request: OperationRequest, { definition }: Operation, options: TrialOptions): OperationRequest {

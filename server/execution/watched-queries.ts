@@ -1,6 +1,6 @@
 /**
  * Makes queries with `extensions.live` into sources of events, so that they are served like subscriptions.
- * L83. A reader's first message is a result no older than its request. Each later one is a patch of the result before.
+ * A reader's first message is a result no older than its request. Each later one is a patch of the result before.
  */
 import { type Patch, patchBetween } from '../../common/json-patch.ts';
 import { httpLimits } from '../../common/limits/http.ts';
@@ -51,7 +51,7 @@ export class WatchedQueries {
     return { key, source: sourceOf(query), executor: { execute } };
   }
 
-  /** L85. Resolves once the watched queries of the reader's connection have offered it all changes up to now. */
+  /** Resolves once the watched queries of the reader's connection have delivered all changes up to this call. */
   async caughtUp(reader: Reader): Promise<void> {
     await Promise.all(reader.others?.().map(({ topic }) => this.#byKey.get(topic.key)?.caughtUp()) ?? []);
   }

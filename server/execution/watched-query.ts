@@ -1,7 +1,7 @@
 /**
  * One watched query, for all who watch the same.
- * L82. It is executed again, at one version, when one of its reads is outdated. Only a different result is an event.
- * L84. It has one execution at a time and rests after each, so the changes of a burst become one event.
+ * It is executed again, at one version, when one of its reads is outdated. Only a different result is an event.
+ * It has one execution at a time and rests after each, so the changes of a burst become one event.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -99,7 +99,7 @@ export class WatchedQuery {
     return { [Symbol.dispose]: () => --this.#holders === 0 && this.#close() };
   }
 
-  /** L83. Resolves after an execution that has not begun yet, or once the query has ended. */
+  /** Resolves after an execution that has not begun yet, or once the query has ended. */
   refresh(request: Request): Promise<void> {
     // A client without time left must not delay the events of another.
     if (accountOf(request.client) !== this.#request.client) this.#request = { ...this.#request, client: undefined };
@@ -133,10 +133,10 @@ export class WatchedQuery {
     const meter = spending?.meter(this.#request);
     await turns.later();
     for (let paused = meter?.pause?.(); paused; paused = meter?.pause?.()) await paused.then(() => turns.later());
-    // Q50. Only a charge lets the next waiting work of the account go on.
+    // Charges the budget even for no work, because only a charge resumes the client's next waiting work.
     meter?.took(meter.begin());
     if (this.#isClosed) return;
-    // S18. Halfway through a large refresh, a spoke has parts of transactions.
+    // Halfway through a large refresh, a spoke has parts of transactions.
     if (!replica.isWhole)
       return replica.waitFor(replica.token, operationLimits.tokenWaitMilliseconds).catch(() => undefined);
     const begun = elapsed();

@@ -23,7 +23,7 @@ const negotiator = (accept: string) => new Negotiator({ headers: { accept } });
 const typesByHeader = new LRUCache<string, readonly string[]>({ max: 100, memoMethod: negotiated });
 
 function negotiated(accept: string): readonly string[] {
-  // V46. Devices name only this type, so that former releases refuse it. Errors are sent as JSON.
+  // Devices name only this type, so that former releases refuse it. Errors are sent as JSON.
   if (accept.startsWith(bulkType)) return [bulkType, json];
   const client = negotiator(accept.replace(unknownParameters, ''));
   const acceptable = offered.filter((type) => client.mediaType([inUtf8(type)]) !== undefined);

@@ -18,7 +18,10 @@ export function checkBatch(operations: readonly unknown[]): void {
   throw requestError(problem, 'BAD_REQUEST');
 }
 
-/** V5. With equal values of `now`, a list would sort a device's writes by their random ids. */
+/**
+ * Starts each mutation of a batch in a later millisecond. With equal values of `now`, a list would sort a device's
+ * writes by their random ids (V5).
+ */
 async function nextMillisecond(): Promise<void> {
   const present = Date.now();
   // A timer may fire early, but two do not.

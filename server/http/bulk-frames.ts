@@ -1,5 +1,5 @@
 /**
- * V46. The events of one response as compressed frames. The compression is part of the body, since proxies and routes
+ * The events of one response as compressed frames. The compression is part of the body, since proxies and routes
  * undo or misreport a Content-Encoding.
  */
 import type { ServerResponse } from 'node:http';
@@ -37,7 +37,7 @@ export class BulkFrames implements StreamFormat {
   readonly #secrets: SyncSecrets | undefined;
   #dictionary: Uint8Array = nothing;
   #preceding: Preceding | undefined;
-  /** V48. Of the size that the client has asked for. */
+  /** What is left of the response size that the client has asked for. */
   #bytesLeft: number;
 
   /** @param secrets undefined if compression is off */
@@ -68,7 +68,10 @@ export class BulkFrames implements StreamFormat {
     return frameOf(this.#deflated(open, constants.Z_FINISH), Buffer.from(secrets.join(gap)));
   }
 
-  /** V122. Only the text around the shared parts is compressed for this response. Undefined if a secret has one. */
+  /**
+   * A frame in which only the text around the shared parts is compressed for this response. Returns undefined if a
+   * secret contains a shared part.
+   */
   #partedFrameOf(payload: PartedPayload, finder: SyncSecrets): Buffer | undefined {
     const own = finder.split(payload.envelope);
     if (own.secrets.some((secret) => payload.segmentsIn(secret).length > 1)) return undefined;

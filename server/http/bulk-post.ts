@@ -1,5 +1,5 @@
 /**
- * The request by which a device loads its rows (V46). It needs nothing of Yoga, whose import would stall the first
+ * The request by which a device loads its rows. It needs nothing of Yoga, whose import would stall the first
  * device after each start of a server, and all requests beside it.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';

@@ -15,7 +15,10 @@ export const credentialsOf = (request: IncomingMessage, policy: AccessPolicy): C
   isVisitor: request.headers[visitorHeader] !== undefined,
 });
 
-/** A45. A token counts before the user whom a device names. A password does not, as the browser has added it. */
+/**
+ * The user that a device's request states (A45). A bearer token takes precedence. A proxy's password does not, because
+ * the browser has added it.
+ */
 function expectedUserOf({ headers }: IncomingMessage): string | undefined {
   const expected = headers[expectedUserHeader];
   if (expected === undefined || expected === noCookieUser) return undefined;

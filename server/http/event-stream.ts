@@ -1,7 +1,7 @@
 /**
  * One subscription over server-sent events, in the distinct connections mode of graphql-sse: an event `next` for each
- * result, then `complete`. A device may ask for compressed frames instead (V46).
- * L42. It shares executions and serialised events with all other transports, and the same limits apply.
+ * result, then `complete`. A device may ask for compressed frames instead.
+ * It shares executions and serialised events with all other transports, and the same limits apply.
  */
 
 import type { ServerResponse } from 'node:http';
@@ -128,7 +128,7 @@ export async function streamEvents(
   response.once('close', () => subscription.leave());
   outlet.onLast = () => subscription.leave();
   response.on('drain', () => connection.drained());
-  // P110. If the server has passed its limit while the subscription was opening, it could not dismiss this stream.
+  // If the server has passed its limit while the subscription was opening, it could not dismiss this stream.
   if (execution.cutOffErrorFor(principal) !== undefined) response.destroy();
   if (!isOpen(response)) return undefined;
   if (!response.headersSent) format.begin(response);

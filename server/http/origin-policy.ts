@@ -205,7 +205,7 @@ export function authorizationOf(request: IncomingMessage): string | undefined {
 }
 
 /**
- * A44. A browser adds a cookie to the requests of any page, so the cookie counts only for pages of allowed origins.
+ * A browser adds a cookie to the requests of any page, so the cookie counts only for pages of allowed origins.
  * A request that names no page comes from the address bar or from a program, such as a server that renders pages.
  */
 export function mayUseCookie(request: IncomingMessage, policy: AccessPolicy): boolean {

@@ -1,4 +1,4 @@
-/** A46. Ends the connections of a cookie whose user has signed out, or has other claims. */
+/** Ends the connections of a cookie whose user has signed out, or has other claims. */
 import type { Principal } from '../../access/principal.ts';
 import { textOf } from '../../access/text.ts';
 import { UnauthenticatedError } from '../../common/errors.ts';

@@ -34,8 +34,8 @@ export function watchEndedSessions(replica: Pick<Replica, 'id' | 'hub' | 'live' 
 }
 
 /**
- * S16, S22. Before a site becomes a spoke, it ends the sessions that it has ended once more, as a spoke does: the hub's
- * list takes the place of its own.
+ * Before a site becomes a spoke, it copies the sessions that it has ended into its own list, because the hub's list
+ * takes the place of the shared one (S22).
  */
 export async function keepEndedSessions(replica: Pick<Replica, 'hub' | 'read' | 'begin' | 'commit'>): Promise<void> {
   if (replica.hub.status !== undefined) return;

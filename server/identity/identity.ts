@@ -143,7 +143,7 @@ export class Identity {
 
   /**
    * The principal behind an `Authorization` header.
-   * A9. Nothing else has tokens: URLs end up in logs.
+   * Nothing else has tokens: URLs end up in logs.
    * Rejects with an UnauthenticatedError if the token is wrong or has expired, and with a StoreUnavailableError if its
    * key cannot be read.
    */
@@ -183,7 +183,7 @@ export class Identity {
 
   /** Ends the connection when its token or cookie is no longer valid. Disposing the handle stops that. */
   hold(holder: Holder): Disposable {
-    // A25. Its sender is the admin, whose secret does not expire.
+    // A `viewAs` request comes from the admin, whose secret does not expire.
     if (!holder.principal.viewed) this.#holders.add(holder);
     this.#cookieWatch?.add(holder);
     return { [Symbol.dispose]: () => this.#release(holder) };

@@ -1,4 +1,4 @@
-/** S73. A pass is a signed JSON Web Token. All but its subject and its times is encrypted inside it. */
+/** An offline pass is a JSON Web Token that the hub signs. All but its subject and its times is encrypted inside it. */
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { compactDecrypt } from 'jose/jwe/compact/decrypt';
 import { CompactEncrypt } from 'jose/jwe/compact/encrypt';

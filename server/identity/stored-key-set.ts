@@ -1,4 +1,4 @@
-/** S70. The file in the data folder that carries an issuer's keys across a restart without the issuer. */
+/** The file in the data folder that carries an issuer's keys across a restart without the issuer. */
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

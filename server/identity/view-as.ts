@@ -1,4 +1,4 @@
-/** A25. Makes the principal that a token with given claims would have. No key is needed, as no token is made. */
+/** Makes the principal that a token with given claims would have. No key is needed, as no token is made. */
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { BadUserInputError, UnauthenticatedError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';

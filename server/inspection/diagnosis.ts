@@ -217,7 +217,10 @@ export function judgeSettings(settings: ReadonlyMap<string, string>): readonly F
   return [...judgeDurability(settings), ...judgeStreamNodes(settings)];
 }
 
-/** X29 */
+/**
+ * Redis frees a trimmed entry only with its whole node of the stream. An erasure pads its entry to end the node, which
+ * fails if nodes are too large.
+ */
 function judgeStreamNodes(settings: ReadonlyMap<string, string>): readonly Finding[] {
   const bytes = Number(settings.get('stream-node-max-bytes'));
   const text = `Erased values may stay in Redis' memory and files (stream-node-max-bytes ${bytes}): set it to 4096, and repeat the last erasure, if any`;

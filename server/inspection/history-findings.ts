@@ -12,7 +12,7 @@ const historyIsOff: Finding = advice(
 export const judgeHistoryRules = (definitions: Definitions): readonly Finding[] =>
   definitions.history ? [...missingRules(definitions), ...feedsBesideRules(definitions)] : [historyIsOff];
 
-/** H11. A feed has former values too, and a rule of its own. */
+/** Warns of a feed beside the rule `access.history`: a feed shows former values too, under a rule of its own. */
 function feedsBesideRules(definitions: Definitions): readonly Finding[] {
   return (definitions.sinks ?? []).flatMap(({ name, collections, read }) => {
     const isLimited = (collection: string) =>

@@ -44,7 +44,7 @@ export function judgeLinks({ hub, spokes, refusedCount, takesSpokes }: JudgedLin
   return [...found, fault(`${refused}: apply or dismiss them at the hub, in its console or with \`tideline refused\``)];
 }
 
-/** S22. Of a site whose definitions have `spokes`, or that is a spoke. */
+/** Checks the secret that signs the tokens of spokes (S22), at a hub or at a spoke. */
 export async function judgeSpokeSecret(
   identity: IdentitySettings,
   hub: HubToken | undefined,
@@ -57,7 +57,7 @@ export async function judgeSpokeSecret(
   return found;
 }
 
-/** S46 */
+/** Reports the documents that share unique values, as they can after a forced hand-over. */
 export function judgeDuplicates(duplicates: readonly Duplicate[]): readonly Finding[] {
   const keys = new Set(duplicates.map(({ collection, fields }) => `${fields.join(' and ')} of ${collection}`));
   const remedy = "see them on the console's page Conflicts, and change or remove one of each";

@@ -35,7 +35,7 @@ interface Known {
 export class LinkKeeper implements LinkObserver {
   readonly #options: LinkKeeperOptions;
   readonly #known = new Map<string, Known>();
-  /** S53. By name, the records that the site did not take, such as on a full disk. */
+  /** By name, the records that the site did not take, such as on a full disk. */
   readonly unstored = new Map<string, LinkRecord>();
   readonly #stop = new AbortController();
   #bridge: { readonly bridge: Bridge; readonly connectedAt: number } | undefined;

@@ -95,7 +95,7 @@ export function changeOf(record: LinkRecord | undefined, look: Look): Partial<Li
   return { ...former, ...standing, ...trouble, ...token, storedAt: now };
 }
 
-/** S52. A time from a clock that was ahead would hide the link's lag and its later problems. */
+/** Corrects the times from a clock that was ahead, which would hide the link's lag and its later problems. */
 function corrected(record: LinkRecord, now: number): LinkRecord {
   const times = ['since', 'behindSince', 'problemAt', 'hinderedAt'] as const;
   const wrong = times.filter((key) => (record[key] ?? 0) > now + logLimits.clockDriftMilliseconds);

@@ -135,7 +135,7 @@ export type HubContact =
   { readonly kind: 'caughtUp' } | { readonly kind: 'behind'; readonly since: number | undefined };
 
 /**
- * P110. Whether a replica of a spoke gets the hub's writes as they happen.
+ * Whether a replica of a spoke gets the hub's writes as they happen.
  * @param bridge undefined unless this replica has the connection
  */
 export function hubContactOf(replica: Replica, spoke: string, bridge: Bridge | undefined): HubContact {

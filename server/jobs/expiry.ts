@@ -1,9 +1,9 @@
 /**
- * Removes the documents whose instant has passed. docs/internals/schedules.md.
- * O52. It reads the index of each such field from the oldest instant on, removes one bounded batch in a transaction,
- *      and then rests for as long as that took.
- * O53. A removal comes some seconds after the instant, and counts only if the document is as it was read. So a
- *      prolongation that is in the log by then keeps the document.
+ * Removes the documents whose expiry time has passed.
+ * - It reads the index of each field with `expires` from the oldest time on, removes one bounded batch in a
+ *   transaction, and then rests for as long as that took.
+ * - A removal comes some seconds after that time, and takes effect only if the document is as it was read (C1). So a
+ *   write that postpones the expiry, and is in the log by then, keeps the document.
  */
 import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
 import { expiryLimits } from '../../common/limits/jobs.ts';
@@ -106,13 +106,13 @@ class Sweep {
   }
 
   /**
-   * O54. A batch that is refused is halved. A single document is passed over, and tried again in the next walk.
+   * A batch that is refused is halved. A single document is passed over, and tried again in the next walk.
    * @returns whether more documents may be due
    */
   async step(): Promise<boolean> {
     const now = this.#options.timers.now();
     const upTo = now - expiryLimits.graceMilliseconds;
-    // S52. With a clock that was ahead, the walk has passed instants that are yet to come.
+    // With a clock that was ahead, the walk has passed instants that are yet to come.
     if (now < this.#lookedAt || now >= (this.#againAt ?? Number.POSITIVE_INFINITY)) this.#beginAnew();
     this.#lookedAt = now;
     const size = this.#size;
@@ -139,7 +139,7 @@ class Sweep {
   async #due(upTo: number, first: number): Promise<readonly StoredDocument[]> {
     const { replica } = this.#options;
     const [collection, path] = [this.#collection, instantPath(this.#path)];
-    // S32. Only the hub has the prolongations of all sites.
+    // Only the hub removes shared documents, as a spoke may not know that another site has postponed an expiry.
     if (replica.hub.shares(collection)) return [];
     using view = replica.read();
     if (view.index(collection, path) === undefined) return [];

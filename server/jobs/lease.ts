@@ -1,7 +1,8 @@
 /**
  * Runs work at one replica of a site: the one that holds the work's lease.
- * O30. A holder stops its work when it has not renewed the lease in time, which is before another replica can take it.
- *      A holder that stops releases the lease.
+ *
+ * A holder stops its work when it has not renewed the lease in time, which is before another replica can take it (O30).
+ * A holder that stops releases the lease.
  */
 import { jobLimits } from '../../common/limits/jobs.ts';
 import type { Logger } from '../../common/logger.ts';

@@ -50,7 +50,7 @@ export async function completeMoves(options: MoveCompletionOptions, signal: Abor
     }
 }
 
-/** D44. The note stays unless each operation has got its completion or its warning. */
+/** The note stays unless each operation has got its completion or its warning. */
 async function completeAll(
   options: MoveCompletionOptions,
   pending: PendingRemoval,
@@ -99,7 +99,7 @@ async function complete(
   let missed = findIn(view.get(collection, id));
   function write(writer: DocumentWriter): readonly string[] {
     if (definitions.history) {
-      // H25. The removal may be undone meanwhile.
+      // The removal may be undone meanwhile, so the completion requires the record that each undo writes.
       writer.get(lastUndo.collection, lastUndo.id);
       writer.require(lastUndo.collection, lastUndo.id);
     }

@@ -1,4 +1,10 @@
-/** The job that applies `onRemove` to the dependents that a large removal has left behind. */
+/**
+ * The job that applies `onRemove` to the dependents that a large removal has left behind.
+ *
+ * It removes a document only after that document's own dependents. So references still lead from each remaining one to
+ * the removed document, and the filters that hide them need no change. The hub's job for its spokes' removals is
+ * separate because it works in the opposite order, on which an undo relies.
+ */
 import {
   dropPending,
   type PendingRemoval,

@@ -97,7 +97,7 @@ function complete(
   { leftovers, removal }: Completion,
   context: Context,
 ): readonly string[] {
-  // H25. The removal may be undone meanwhile.
+  // The removal may be undone meanwhile, so the completion requires the record that each undo writes.
   writer.get(lastUndo.collection, lastUndo.id);
   writer.require(lastUndo.collection, lastUndo.id);
   const [undo] = removal ? context.replica.versions.undosOf(removal.transaction) : [];
@@ -106,7 +106,7 @@ function complete(
   writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
   writer.restore(collection, id, operations);
   const isRemoved = operations.some(({ path }) => path.length === 0);
-  // S35. The cascade of the spoke's removal has found the document whole.
+  // The hub's cascade of the spoke's removal found the document whole and did nothing, so it must run again.
   if (isRemoved && removal && spokeOf(removal.writer.origin) && mayHaveCascaded(collection, context))
     putRecord(writer, cascadesCollection, cascadeId({ collection, id }), { collection, id, time: removal.writer.time });
   return [];

@@ -1,9 +1,10 @@
 /**
- * Runs one schedule. docs/internals/schedules.md.
- * O11. The site has a record of the last due time that was run, which is written after the run. So an interrupted run
- *      is repeated, and the transactions of all attempts carry keys made of the schedule's name and the due time.
- * O50. Due times that pass while nothing can run give one run, for the last of them.
- * O56. The moment at which an operator asks for a run is one more due time, with keys of its own.
+ * Runs one schedule.
+ * - The site records the last due time that was run, after the run. So an interrupted run is repeated, and the
+ *   transactions of all attempts carry keys made of the schedule's name and the due time.
+ * - Due times that pass while nothing can run give one run, for the last of them. The keys of the first may be used
+ *   already.
+ * - The moment at which an operator asks for a run is one more due time, with keys of its own.
  */
 
 import { scheduleLimits } from '../../common/limits/jobs.ts';
@@ -77,7 +78,7 @@ export class Schedule {
     };
   }
 
-  /** O56. @returns the due time of the run, which is that of a run that is still open @throws it cannot be recorded */
+  /** @returns the due time of the run, which is that of a run that is still open @throws it cannot be recorded */
   async ask(): Promise<number> {
     const askedAt = this.#asked() ?? this.#options.timers.now();
     await this.#record({ askedAt });
@@ -116,13 +117,15 @@ export class Schedule {
     }
   }
 
-  /** S52. For a new schedule, and for one whose record is from a clock that was ahead. */
+  /**
+   * Starts the record at the present time: for a new schedule, and for one whose record is from a clock that was ahead.
+   */
   async #beginAt(now: number): Promise<void> {
     const wrong = (['succeededAt', 'failedAt'] as const).filter((field) => (this.#recordedTime(field) ?? 0) > now);
     await this.#record({ doneUpTo: now, ...Object.fromEntries(wrong.map((field) => [field, now])) });
   }
 
-  /** O51. Tries again after a failure, a few times, and only before the next due time. @returns whether it succeeded */
+  /** Tries again after a failure, a few times, and only before the next due time. @returns whether it succeeded */
   async #run(due: number, signal: AbortSignal): Promise<boolean> {
     const { timers, logger } = this.#options;
     const dueAt = new Date(due).toISOString();

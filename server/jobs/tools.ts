@@ -92,7 +92,8 @@ export class JobAccess {
   ): Promise<boolean> {
     const { replica } = this.#options;
     const { principal, author } = actor;
-    // S32. Each site that runs a job has its own work, and the hub would count only the first with a key.
+    // A key includes the spoke's name. Each site that runs a job has its own work, and the hub would commit only the
+    // first with a key.
     const spoke = replica.hub.status?.name;
     const begun =
       key === undefined ? replica.begin() : await replica.beginOnce(keyOf(spoke ? [{ spoke }, ...key] : key));
@@ -120,9 +121,11 @@ export class JobAccess {
   }
 
   /**
-   * Makes one attempt at a piece of own code. It ends once the code has, and the transactions that it has not awaited.
-   * O7. The key of a transaction is made of the work's key, and of the transaction's name or else its number in the
-   *     attempt. So the transactions of a later attempt meet those of an earlier one.
+   * Makes one attempt at a piece of the app's code. It ends once the code has, and the transactions that it has not
+   * awaited.
+   *
+   * The idempotency key of a transaction is made of the work's key, and of the transaction's name or else its number in
+   * the attempt. So a later attempt repeats no transaction of an earlier one.
    * @param key the same for each attempt at the work, at any replica
    * @throws what the code throws, or a transaction that it has not awaited
    */

@@ -1,4 +1,4 @@
-/** S81, S82. What a write needs from the decider of a document, and what that site has granted to other writes. */
+/** What a write needs from the decider of a document, and what that site has granted to other writes. */
 
 import { hash } from 'node:crypto';
 import { plus } from '../../common/amounts.ts';

@@ -1,4 +1,9 @@
-/** S81, S82. The decider answers the requests of other sites, in transactions that compete with its own writes. */
+/**
+ * The decider answers the requests of other sites, in transactions that compete with its own writes.
+ *
+ * While a grant is open, the decider sets its amount aside, so it can sell everything else while it is disconnected. A
+ * reset or a change of decider claims the whole document, as its effect depends on concurrent decrements.
+ */
 import { minus } from '../../common/amounts.ts';
 import { minimumsOf } from '../../definitions/counter-minimums.ts';
 import { countAt } from '../../replica/crdt/counter-conditions.ts';

@@ -1,4 +1,4 @@
-/** S80 to S83. At a linked site, one run of a transaction gets the consent of each document's decider. */
+/** At a linked site, one run of a transaction gets the consent of each document's decider. */
 import { plus } from '../../common/amounts.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
@@ -90,7 +90,8 @@ export class LinkedRun {
       if (lowering) throw belowMinimum(document, lowering);
     }
     const isGranted = answered !== undefined && answered.lacking === undefined && covers(answered.claim, request.claim);
-    // S43. The decider takes the end of the request for the end of the transaction.
+    // The transaction requires its request, because the decider takes the removal of that request for the end of the
+    // transaction (S42).
     if (isGranted && requiring(this.#run.writer)(requestsCollection, answered.request))
       checkLowerings(document, lowerings);
     else this.#open.push(request);

@@ -1,4 +1,4 @@
-/** C52. Finds the counters with a minimum that the writes to a document may lower, at any place in the log. */
+/** Finds the counters with a minimum that the writes to a document may lower, at any place in the log. */
 
 import { sumOfAmounts } from '../../common/amounts.ts';
 import { PreconditionFailedError } from '../../common/errors.ts';

@@ -1,6 +1,6 @@
 /**
  * Keeps the option `min` of counters. A server loads this folder only if its definitions use that option.
- * docs/internals/counter-minimums.md explains the design.
+ * A minimum is a condition in the log (C50), and among linked sites one of them decides it (S42).
  */
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { type DefinedMinimum, minimumsOf } from '../../definitions/counter-minimums.ts';
@@ -95,7 +95,7 @@ class Guard implements CounterGuard {
     return each(marksErasure(documents) ? [] : documents, judgeIfGuarded, judgedAtOnce);
   }
 
-  /** S13. A large refresh may take a request away before it brings the decrement that was granted to it. */
+  /** A large refresh may take a request away before it brings the decrement that was granted to it. */
   #checkWhole(): void {
     if (!this.#replica.isWhole)
       throw new StoreUnavailableError('a refresh from the hub is under way', { retry: 'same' });

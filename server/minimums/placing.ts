@@ -1,4 +1,4 @@
-/** S80, S83. Finds the site that decides the minimums of a document, and the writes that may change that. */
+/** Finds the site that decides the minimums of a document, and the writes that may change that. */
 import type { DraftedDocument } from '../../replica/counter-guard.ts';
 import { fieldReader, storedPath } from '../../replica/query/filters/fields.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';

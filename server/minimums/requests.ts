@@ -1,4 +1,4 @@
-/** S81. A transaction asks the deciders of its documents, and remembers their answers for its later runs. */
+/** A transaction asks the deciders of its documents, and remembers their answers for its later runs. */
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Replica } from '../../replica/replica.ts';

@@ -1,5 +1,5 @@
 /**
- * W27. The documents that the adapters in clients/ send, to the letter, for servers that run only trusted ones. A text
+ * The documents that the adapters in clients/ send, to the letter, for servers that run only trusted ones. A text
  * that the previous protocol has stays here: its pages are still open, or cached, when the server is upgraded.
  */
 
@@ -45,6 +45,6 @@ export const adapterCollectionDocuments: ReadonlySet<string> = new Set([
 }`,
 ]);
 
-/** D11. Adapters use the generic API, also where users do not see it. */
+/** Adapters use the generic API, also where users do not see it. */
 export const isOfAdapter = (query: string): boolean =>
   adapterProbes.has(query) || adapterCollectionDocuments.has(query);

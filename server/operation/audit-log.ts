@@ -85,7 +85,7 @@ export class AuditLog {
   }
 }
 
-/** A25. What the admin does as a user does not stand under that user's name. */
+/** Who made a request. What the admin does through `viewAs` is not logged under the viewed user's name. */
 function whoIs({ subject, roles, isAdmin, viewed }: Principal): object {
   if (!viewed) return { subject: shortened(subject), admin: isAdmin || undefined };
   return { admin: true, viewAs: { subject: shortened(subject), roles: shortened(roles.join(' ')) || undefined } };

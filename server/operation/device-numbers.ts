@@ -1,4 +1,4 @@
-/** C29. Checks `extensions.device.numbers`. Whether the user holds these numbers shows only in the transaction. */
+/** Checks `extensions.device.numbers`. Whether the user holds these numbers shows only in the transaction. */
 import { BadUserInputError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';
 import { reserveLimits } from '../../common/limits/unique-values.ts';

@@ -1,4 +1,4 @@
-/** W96. Checks `extensions.device.replaced`: the digests of the values that a device's mutation replaces. */
+/** Checks `extensions.device.replaced`: the digests of the values that a device's mutation replaces. */
 import { BadUserInputError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';
 import { syncLimits } from '../../common/limits/devices.ts';

@@ -81,7 +81,10 @@ function standingFor(original: Error | undefined, shown: GraphQLError): GraphQLE
   return shown;
 }
 
-/** W90. Clients count the attempts that end in an internal error themselves. */
+/**
+ * Whether only an error's code makes it temporary. Internal errors are left out, because clients count these attempts
+ * themselves.
+ */
 function isTemporaryByCodeAlone({ code, retry, retryAfterSeconds }: GraphQLError['extensions']): boolean {
   const isSaid = retry !== undefined || retryAfterSeconds !== undefined;
   return !isSaid && retryOf(code) !== 'never' && code !== 'INTERNAL_SERVER_ERROR';

@@ -31,13 +31,15 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
   };
 }
 
-/** V80. The same for each spelling of a key. @see Context.resultSeal */
+/**
+ * The seal for a request's recorded result. It is the same whether the key is quoted or not. @see Context.resultSeal
+ */
 export function resultSealOf(request: Pick<OperationRequest, 'extensions' | 'idempotencyKey'>): KeySeal | undefined {
   const text = request.extensions?.idempotencyKey ?? request.idempotencyKey?.text;
   return typeof text === 'string' ? new KeySeal(unquoted(text) ?? text) : undefined;
 }
 
-/** W30. @throws {BadUserInputError} */
+/** The stamp from before the request's first attempt, if it has one. @throws {BadUserInputError} */
 function stampOf({ extensions, idempotencySince: inHeader }: OperationRequest): number | undefined {
   const inBody = extensions?.idempotencySince ?? undefined;
   const text = inBody ?? inHeader;

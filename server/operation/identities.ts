@@ -1,4 +1,4 @@
-/** V84. A device cannot add fields to a trusted document, so the server adds the ids that the device needs. */
+/** A device cannot add fields to a trusted document, so the server adds the ids that the device needs. */
 import {
   type DocumentNode,
   type FieldNode,
@@ -35,7 +35,7 @@ function withSelection(node: FieldNode | OperationDefinitionNode, ...added: read
 export function withIdentities(schema: GraphQLSchema, document: DocumentNode): DocumentNode {
   const { names } = schema.extensions;
   invariant(names instanceof ApiNames, 'a schema has its names');
-  // V81. The app may have taken the name `id`.
+  // The selection of a document's global id. The app's own field may have taken the name `id`.
   const identityIn = memoized(
     ({ name }: GraphQLObjectType): InlineFragmentNode => ({
       kind: Kind.INLINE_FRAGMENT,

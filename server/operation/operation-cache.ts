@@ -48,9 +48,9 @@ export interface Operation {
   readonly readsSchema: boolean;
   /** True if its document selects fields of custom resolvers or plugins: these may answer each caller differently. */
   readonly runsCustomResolvers: boolean;
-  /** A36. True if its document selects a custom field that is not marked as shared. */
+  /** True if its document selects a custom field that is not marked as shared. */
   readonly runsForEachToken: boolean;
-  /** V84. Set if it also selects what a device needs to merge the result with its rows. */
+  /** Set if it also selects what a device needs to merge the result with its rows. */
   readonly isIdentified?: true;
   readonly cost: OperationCost;
   /** Executes the operation by a plan once it is repeated. */
@@ -105,7 +105,10 @@ export class Operations {
     return operation;
   }
 
-  /** V84. A query that also selects the id of each document, at the same cost. @param characters of its text */
+  /**
+   * The query with the id of each document added to its selection, at the same cost.
+   * @param characters the length of its text
+   */
   identified(operation: Operation, characters: number): Operation {
     const known = this.#identified.get(operation);
     if (known) return known;

@@ -3,7 +3,7 @@
  * `rateLimits.costOfOperation`, plus 1 for each object that the operation may return, plus `writeCost` for each
  * document that it writes, plus what its custom fields declare. The schema and the requested sizes of lists determine
  * these numbers. Nothing tells the length of a list without a size, or the work of a scan, so a client's time has a
- * budget of its own (Q50). Source: IBM, GraphQL Cost Directives (slicing arguments and sized fields).
+ * budget of its own. Source: IBM, GraphQL Cost Directives (slicing arguments and sized fields).
  */
 
 import {

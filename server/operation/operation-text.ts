@@ -1,4 +1,4 @@
-/** The text of an operation as operators may see it: Q16, without the values that a client has written into it. */
+/** The text of an operation as operators may see it: without the literal values in it, which may be private. */
 import { createHash } from 'node:crypto';
 import {
   type DocumentNode,

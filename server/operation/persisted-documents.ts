@@ -65,7 +65,11 @@ export class PersistedDocuments {
     return this.#storedText(withoutPrefix(id), request);
   }
 
-  /** W27. Only the resolver of `sync` knows which references a scope follows. @throws {GraphQLError} */
+  /**
+   * Checks that devices may sync a collection. The resolver of `sync` calls this, because only it knows which
+   * references a scope follows.
+   * @throws {GraphQLError}
+   */
   checkScope({ isAdmin }: OperationRequest['principal'], collection: string, key: string): void {
     if (this.#options.trustedOnly && !isAdmin) this.#checkCollection(collection, key);
   }
@@ -81,7 +85,10 @@ export class PersistedDocuments {
     throw untrusted(`${trustedOnlyProblem}: add this one to a manifest that TRUSTED_DOCUMENTS names`);
   }
 
-  /** W27. @throws {GraphQLError} */
+  /**
+   * Accepts an unregistered document only if Tideline's own clients send it, for a trusted collection.
+   * @throws {GraphQLError}
+   */
   #checkIsOfAdapter({ query, variables, replicated }: OperationRequest): void {
     if (adapterProbes.has(query) || deviceDocuments.has(query)) return;
     const collection = replicated ?? (adapterCollectionDocuments.has(query) ? variables?.collection : undefined);

@@ -17,11 +17,11 @@ export interface OperationRequest {
   readonly documentId?: unknown;
   /** The collection, if the server has made the query from a request to its replication endpoint. */
   readonly replicated?: string | undefined;
-  /** D11. Whether the server has made the query from a request without GraphQL. */
+  /** Whether the server has made the query from a request without GraphQL. */
   readonly isTranslated?: boolean | undefined;
   readonly operationName?: string | null | undefined;
   readonly variables?: Readonly<Record<string, unknown>> | null | undefined;
-  /** D37. If `variables` were rearranged: as an earlier attempt has sent them to a replica without `migrate`. */
+  /** If `variables` were rearranged: as an earlier attempt has sent them to a replica without `migrate`. */
   readonly sentVariables?: OperationRequest['variables'];
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
   /** The token from the HTTP header, in addition to `extensions.causality.token`. */
@@ -63,20 +63,20 @@ export interface OperationRequest {
 export const actsAsAdmin = ({ extensions }: Pick<OperationRequest, 'extensions'>, rights: Rights): boolean =>
   rights.isUnlimited && extensions?.asAdmin === true;
 
-/** V84. */
+/** Whether a device asks for the id of each document in the result, to match the result with its rows. */
 export const asksForIdentities = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
   extensions?.identify === true;
 
-/** W83. Whether a query is to show all writes that the site has committed, at whichever replica. */
+/** Whether a query is to show all writes that the site has committed, at whichever replica. */
 export const asksToCatchUp = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
   extensions?.catchUp === true;
 
-/** S65. Whether the client can go on at a site that lacks writes of another linked site. */
+/** Whether the client can go on at a site that lacks writes of another linked site. */
 export const isRoaming = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
   extensions?.roaming === true;
 
 /**
- * V183. The collections that the client has found to be local to its spoke.
+ * The collections that the client has found to be local to its spoke.
  * @returns undefined unless the client has a list of addresses, and so can take the operation to another site
  */
 export function localCollectionsOf({
@@ -86,10 +86,12 @@ export function localCollectionsOf({
   return Array.isArray(local) ? local.slice(0, syncLimits.scopes) : undefined;
 }
 
-/** A27. Only the admin's requests get here with it. */
+/** Whether a mutation is only tried. Only the admin's requests get here with this extension. */
 export const isDryRun = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean => extensions?.dryRun === true;
 
-/** V5. Mutations that each begin once the former is staged, so that they share appends to the log. */
+/**
+ * The mutations of one batch. Each begins once the previous one is staged, so that they share appends to the log (V5).
+ */
 export interface MutationChain {
   /** The replica's `withdrawnCount` when the first was staged. */
   withdrawn: number | undefined;

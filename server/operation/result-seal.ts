@@ -1,6 +1,7 @@
 /**
- * V80. Encrypts the result that an idempotency key records. No erasure reaches that record, and the server stores only
- * a digest of the key. The vector is a MAC of the text, so equal texts stay equal, and a wrong key is noticed.
+ * Encrypts the result that is recorded under an idempotency key. No erasure reaches that record, so only a retry with
+ * the key can read it: the server stores only a digest of the key. The initialization vector is a MAC of the text, so
+ * equal texts stay equal, and a wrong key is noticed.
  */
 import { createCipheriv, createHmac } from 'node:crypto';
 import type { ResultSeal } from '../../resolvers/context.ts';

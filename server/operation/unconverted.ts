@@ -1,5 +1,5 @@
 /**
- * D37. An old client sends a field in its former kind, which GraphQL refuses before any resolver runs. If the
+ * An old client sends a field in its former kind, which GraphQL refuses before any resolver runs. If the
  * collection has `migrate`, the value moves into a member of the input that takes any JSON.
  */
 import {

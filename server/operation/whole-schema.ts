@@ -1,4 +1,4 @@
-/** D11. Who uses the whole schema where users see a smaller one. */
+/** Who uses the whole schema where users see a smaller one. */
 import type { Rights } from '../../access/rights.ts';
 import { ForbiddenError } from '../../common/errors.ts';
 import { deviceDocuments } from '../../common/sync-documents.ts';

@@ -1,4 +1,8 @@
-/** S74. The hub's answers to requests for passes: those of devices, and those that its spokes relay. */
+/**
+ * The hub's answers to requests for passes: those of devices, and those that its spokes relay.
+ *
+ * The hub never accepts a pass as a credential, so a pass cannot renew itself.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ForbiddenError, StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { answerJson } from '../../common/http/answers.ts';

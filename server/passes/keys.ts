@@ -1,5 +1,5 @@
 /**
- * S72. The keys of offline passes. They come from a random secret in the hub's log, and not from a setting that its
+ * The keys of offline passes. They come from a random secret in the hub's log, and not from a setting that its
  * spokes or another hub may share. Spokes get only what they need to read a pass.
  */
 import { createHmac, createPrivateKey, createPublicKey } from 'node:crypto';

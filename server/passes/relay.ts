@@ -1,4 +1,4 @@
-/** S74. A spoke passes a device's request for a pass on to its hub, which alone can make one. */
+/** A spoke passes a device's request for a pass on to its hub, which alone can make one. */
 import type * as http from 'node:http';
 import { RateLimitedError } from '../../common/errors.ts';
 import { answerJson } from '../../common/http/answers.ts';

@@ -1,4 +1,4 @@
-/** S74. How a spoke asks its hub for a user's pass. */
+/** How a spoke asks its hub for a user's pass. */
 import { linkPath } from '../sites/hub-settings.ts';
 
 export const relayedPassPath = `${linkPath}/pass`;

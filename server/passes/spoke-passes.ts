@@ -1,4 +1,9 @@
-/** S75. Whether a spoke accepts a pass. It asks nobody: all that it needs is among its own documents. */
+/**
+ * Whether a spoke accepts a pass. It asks nobody: all that it needs is among its own documents.
+ *
+ * A pass keeps the time at which its credential was issued. So `endSessions` at this spoke also revokes a new pass that
+ * the hub has issued for a revoked token.
+ */
 import type { Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { lateImport } from '../../common/late-import.ts';

@@ -78,7 +78,7 @@ export class ResultMarks {
     this.#request = request;
     this.#rights = rights;
     const caller = [principal.subject, rights.key, extensions?.viewAs, extensions?.asAdmin];
-    // V84. A result with identities has members that another request has not asked for.
+    // A result with identities has members that another request has not asked for.
     this.#caller = shortHash(JSON.stringify(asksForIdentities(request) ? [...caller, 'identify'] : caller));
     this.#roles = JSON.stringify(principal.roles);
     this.#isAdmin = principal.isAdmin || actsAsAdmin(request, rights);

@@ -47,7 +47,7 @@ const isRetryAfter = ([name]: readonly [string, string]): boolean => name.toLowe
 const isFailure = (status = 0): boolean => status === 408 || status >= 500;
 
 /**
- * W90. `retryAssumed` marks an error whose plugin has given a status, but neither a wait nor `retry`.
+ * `retryAssumed` marks an error whose plugin has given a status, but neither a wait nor `retry`.
  * @param ofResult the head of the result that has the error
  * @returns the same object if the status says nothing about a later attempt
  */

@@ -1,5 +1,5 @@
 /**
- * W90. Reviews the response to a queued write that the plugins have refused without saying whether to retry. A
+ * Reviews the response to a queued write that the plugins have refused without saying whether to retry. A
  * _control_ is a mutation of the same sender that changes nothing. If the plugins refuse it too, the error is an
  * outage, and the write waits. Otherwise the error belongs to this write, and its client hands it back to the user.
  */

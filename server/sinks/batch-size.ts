@@ -1,4 +1,4 @@
-/** O6. Keeps the body of a webhook's batch within what its definition allows, and what its receiver takes. */
+/** Keeps the body of a webhook's batch within what its definition allows, and what its receiver takes. */
 import type { Definitions } from '../../definitions/definitions.ts';
 import { jsonOfEvent } from './event-json.ts';
 import type { ShownEvent } from './shown-events.ts';

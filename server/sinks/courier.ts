@@ -1,7 +1,7 @@
 /**
  * Delivers the events of one sink while this replica holds its lease.
- * O5. It makes one attempt at a time, in the order of the log, and moves past an event only once that is delivered.
- * O8. So a failing event blocks its sink, and the site records why. With `deadLetterAfter` it becomes a dead letter.
+ * - It makes one attempt at a time, in the order of the log, and moves past an event only once that is delivered (O5).
+ * - So a failing event blocks its sink, and the site records why. With `deadLetterAfter` it becomes a dead letter.
  */
 
 import { logLimits } from '../../common/limits/log.ts';
@@ -122,7 +122,7 @@ export class Courier {
       return 0;
     }
     const rest = setback === undefined ? 0 : setback.retryAt - timers.now();
-    // S52. No delay is longer, unless a clock was ahead when it began.
+    // No delay is longer, unless a clock was ahead when it began.
     if (rest > 0 && rest <= sinkLimits.retryAfterMilliseconds + logLimits.clockDriftMilliseconds)
       return Math.min(rest, lookMilliseconds);
     const events = peek();

@@ -1,5 +1,5 @@
 /**
- * O10. `GET /events/<sink>?after=` serves a sink's events at any replica, under the caller's rights: a page as NDJSON,
+ * `GET /events/<sink>?after=` serves a sink's events at any replica, under the caller's rights: a page as NDJSON,
  * or all that come as server-sent events. The reader keeps the cursor. One that is too old gets HISTORY_UNAVAILABLE.
  */
 
@@ -233,7 +233,7 @@ export class Feed implements FeedHandler {
       return { ...event, changes: event.changes.filter(isOpen) };
     });
     const rights = rightsOf(sender.principal);
-    // O35. The rules may follow references into collections that are closed to the reader.
+    // The rules may follow references into collections that are closed to the reader.
     const judged = await replica.turns.run(sink.show(events, rights.isUnlimited ? undefined : rights));
     const shown = judged.map((event) => ({ ...event, changes: event.changes.filter(isOpen) }));
     costs.charge(sender.client, events.length + shown.reduce((sum, { changes }) => sum + changes.length, 0));

@@ -1,7 +1,8 @@
 /**
  * Calls the handler of a sink.
- * O32. A sink does not get the writes of its own handler. The author of a handler's write tells how many such writes
- *      have led to it, and such a chain has a limit: so handlers cannot feed each other for ever.
+ *
+ * A sink does not get the writes of its own handler. The author of a handler's write tells how many such writes have
+ * led to it, and such a chain has a limit: so handlers cannot feed each other for ever.
  */
 import { authorOfSink, chains } from '../../access/sink-authors.ts';
 import { sinkLimits } from '../../common/limits/sinks.ts';

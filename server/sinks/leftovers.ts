@@ -1,5 +1,5 @@
 /**
- * O34. The notes and dead letters of a sink go once the site has dropped the sink. Letters hold the values of
+ * The notes and dead letters of a sink go once the site has dropped the sink. Letters hold the values of
  * documents, and no command reaches those of a sink that the definitions lack.
  */
 import { eventLimits } from '../../common/limits/sinks.ts';

@@ -1,5 +1,5 @@
 /**
- * X47. No rule can judge an erased document, and the site does not know who has read it. So each change comes with a
+ * No rule can judge an erased document, and the site does not know who has read it. So each change comes with a
  * mark, and an erasure names only marks. These say nothing to a reader who never got the document.
  */
 import { createHmac } from 'node:crypto';

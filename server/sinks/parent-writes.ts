@@ -1,6 +1,6 @@
 /**
- * O35. A sink under rules also stores the changes of the parents whose fields these rules test. This index of them, in
- *      memory, tells how a parent was at an event. It reads each event once, and keeps only the tested fields.
+ * A sink under rules also stores the changes of the parents whose fields these rules test. This index of them, in
+ * memory, tells how a parent was at an event. It reads each event once, and keeps only the tested fields.
  */
 import type { FormerParents } from '../../access/former-parents.ts';
 import { HistoryUnavailableError } from '../../common/errors.ts';
@@ -16,7 +16,7 @@ import { partitionPoint } from '../../replica/values/binary-search.ts';
 import { readKeypath } from '../../replica/values/keypath.ts';
 import { isUnchanged, precedes } from './unstored-writes.ts';
 
-/** An update of tested fields, or a removal. Neither side is known if the event was too large (O12), or is erased. */
+/** An update of tested fields, or a removal. Neither side is known if the event was too large, or is erased. */
 interface ParentWrite extends Pick<EventChange, 'before' | 'after'> {
   /** The place of the event in the sink. */
   readonly count: number;

@@ -1,7 +1,8 @@
 /**
  * Stored events as a sink's receiver gets them: with documents as own code sees them, as far as some rights allow.
- * O31. Under limited rights, a change is made of what these show of the document before and after. A document that
- *      comes into sight is created, one that leaves it is removed, and a change of hidden fields is left out.
+ *
+ * Under limited rights, a change is made of what these show of the document before and after. A document that comes
+ * into sight is created, one that leaves it is removed, and a change of hidden fields is left out.
  */
 import type { FormerParents } from '../../access/former-parents.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';

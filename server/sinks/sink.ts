@@ -46,7 +46,7 @@ export class Sink {
 
   get selection(): SinkSelection {
     const { name, collections, before, role, read, keptMilliseconds, keptBytes, target } = this.definition;
-    // O31. Rules judge a change by the document before it, too.
+    // A sink under access rules stores each document from before the change too, as the rules judge both.
     const isJudged = role !== undefined || read !== undefined;
     return {
       name,

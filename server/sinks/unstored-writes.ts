@@ -1,4 +1,9 @@
-/** O36. What stamps tell about a parent at an event from before its sink stored the changes of parents. */
+/**
+ * What stamps tell about a parent at an event from before its sink stored the changes of parents.
+ *
+ * A parent's values are used only if they are provably older than the event. A map or a counter proves nothing, as a
+ * later write may have removed a part of it. Without proof, a rule grants nothing through that parent.
+ */
 import type { ChangeSide } from '../../access/seen-change.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import type { Stamp } from '../../replica/crdt/stamp.ts';

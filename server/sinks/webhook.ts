@@ -1,7 +1,8 @@
 /**
  * Sends events to a URL. Source: Standard Webhooks 1.0.0, https://www.standardwebhooks.com
- * O6. A request has an id, the time of the attempt, and a signature for each secret. Only 2xx succeeds, 410 pauses the
- *     sink, and no redirect is followed. The URL comes from the environment, never from a document or a request.
+ *
+ * A request has an id, the time of the attempt, and a signature for each secret. Only 2xx succeeds, 410 pauses the
+ * sink, and no redirect is followed. The URL comes from the environment, never from a document or a request.
  */
 import { createHash, createHmac } from 'node:crypto';
 import { type IncomingMessage, request as plainRequest, type RequestOptions } from 'node:http';

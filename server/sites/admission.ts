@@ -1,4 +1,4 @@
-/** S22. Decides which spoke stands behind a request to a hub, what its scope is, and for how long. */
+/** Decides which spoke makes a request to a hub, what its scope is, and for how long it is admitted (S22). */
 import { guardedFieldsFor } from '../../access/guarded-fields.ts';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { scopeOf } from '../../access/spoke-scope.ts';
@@ -68,7 +68,7 @@ export class Admission {
     return { ...token, scope, attachments: attachmentChecks(replica, token.name) };
   }
 
-  /** S40. Records what a spoke decides, before its link opens. @throws {StoreUnavailableError} */
+  /** Records what a spoke decides, before its link opens. @throws {StoreUnavailableError} */
   async enrolled(spoke: AdmittedSpoke): Promise<AdmittedSpoke> {
     const { definitions, replica, passScope } = this.#options;
     await enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope), writtenMinimums(definitions, spoke.scope));

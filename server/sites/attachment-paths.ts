@@ -1,4 +1,4 @@
-/** S21. How a spoke names an attachment in its requests to the hub. docs/internals/linked-sites.md. */
+/** S21. How a spoke names an attachment in its requests to the hub. */
 import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
 import { linkPath } from './hub-settings.ts';
 
@@ -6,7 +6,7 @@ export const linkedAttachmentsPath = `${linkPath}/attachments`;
 
 export const offsetHeader = 'upload-offset';
 
-/** S51. The hub's answer to the bytes of an attachment whose record it lacks: Precondition Required. */
+/** The hub's answer to the bytes of an attachment whose record it lacks: Precondition Required. */
 export const lacksRecordStatus = 428;
 
 export interface Wish {

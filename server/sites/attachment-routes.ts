@@ -1,4 +1,4 @@
-/** S21. The hub's answers to its spokes about the bytes of attachments. docs/internals/linked-sites.md. */
+/** S21. The hub's answers to its spokes about the bytes of attachments. */
 
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -163,7 +163,10 @@ export class AttachmentRoutes {
     return isOwed && recordOf(view, attachment) === undefined;
   }
 
-  /** S51. @throws {BadUserInputError} the fields do not make the id */
+  /**
+   * Stores the record of an attachment, which a spoke sends after the answer 428.
+   * @throws {BadUserInputError} the fields do not make the id
+   */
   async #takeRecord(request: IncomingMessage, response: ServerResponse, spoke: AdmittedSpoke, id: string) {
     const form = new URLSearchParams(await text(part(request, 0, linkedFileLimits.questionBytes, 'the record')));
     const keys = ['sha256', 'filename', 'contentType', 'detectedType', 'metadata'];

@@ -1,4 +1,4 @@
-/** S35. The hub applies `onRemove` to the documents that a spoke did not have when it removed what they refer to. */
+/** The hub applies `onRemove` to the documents that a spoke did not have when it removed what they refer to. */
 import { detach, referenceAt } from '../../access/dependents.ts';
 import { OutcomeUnknownError, StoreUnavailableError, UndoUnavailableError } from '../../common/errors.ts';
 import { expiryLimits } from '../../common/limits/jobs.ts';
@@ -67,7 +67,7 @@ export async function completeCascades(options: CascadesOptions, signal: AbortSi
   }
 }
 
-/** H32. Follows the undo of a spoke's removal, at whichever site that was made. */
+/** Follows the undo of a spoke's removal, at whichever site that was made. */
 async function undoCascades(
   { replica, access, logger }: CascadesOptions,
   refused: Set<string>,
@@ -130,7 +130,10 @@ function* advance(writer: DocumentWriter, definitions: Definitions, cascade: Cas
   return [];
 }
 
-/** As within a site, a reference that was written after the removal stays, and so does a remnant (A24). */
+/**
+ * Whether a reference was written before the removal of its target. As within a site, a later reference stays, and so
+ * does a remnant.
+ */
 function referredBefore(document: StoredDocument, path: Path, { id, time }: Cascade): boolean {
   if (isRemnant(document.state)) return false;
   return stampsInNode(referenceAt(document, path, id)).some((stamp) => stamp.time <= time);

@@ -1,4 +1,4 @@
-/** S42 to S45. The jobs by which a site answers for the keys that it decides. Several replicas may run them at once. */
+/** S42. The jobs by which a site answers for the keys that it decides. Several replicas may run them at once. */
 import { TidelineError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
@@ -67,7 +67,7 @@ export async function decide(options: Deciding, signal: AbortSignal): Promise<vo
 export const mayDecide = ({ replica, site }: Deciding): boolean =>
   replica.isWhole && (site === hubSite || replica.hub.status?.isWhole === true);
 
-/** S44. At the hub: keeps the numbers that documents lose, for a decider that never saw these documents. */
+/** At the hub: keeps the numbers that documents lose, for a decider that never saw these documents. */
 export async function keepLostNumbers({ replica, definitions, timers }: Deciding, signal: AbortSignal): Promise<void> {
   const shared = [...(definitions.spokes?.values() ?? [])].flat().map(({ collection }) => collection);
   const keys = definitions.collections

@@ -1,4 +1,4 @@
-/** S33. Drops the notes of departures once every spoke has long heard of them. */
+/** Drops the hub's notes of the documents that have left a scope, once every spoke has long heard of that. */
 import { expiryLimits } from '../../common/limits/jobs.ts';
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Timers } from '../../replica/environment/timers.ts';

@@ -1,4 +1,4 @@
-/** S2. Opens the WebSocket of a spoke, and says in the operator's terms why that failed. */
+/** Opens the WebSocket of a spoke, and says in the operator's terms why that failed. */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocket } from 'ws';

@@ -23,7 +23,7 @@ const fromHub = [
     const { state } = tombstone;
     const { erasure = '' } = documentValue(state);
     const time = lastErasureIn(tombstone);
-    // X48. A late upload to the hub says nothing about an equal upload to a spoke.
+    // A late upload to the hub says nothing about an equal upload to a spoke.
     if (time === 0) return [];
     return Object.entries({ erasure, time, origin: state.lastStamp.origin, number: state.lastStamp.number });
   }),

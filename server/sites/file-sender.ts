@@ -87,7 +87,7 @@ export class FileSender {
     this.#attemptsByNote = owed;
     for (const [note, attempts] of owed) {
       const rest = attempts.nextAt - timers.now();
-      // S52. No delay is longer, unless the clock was ahead when it began.
+      // No delay is longer, unless the clock was ahead when it began.
       if (rest === Number.POSITIVE_INFINITY || (rest > 0 && rest <= refusedRetryMilliseconds[1])) continue;
       while (this.#running.size >= sentAtOnce) await Promise.race(this.#running);
       if (this.#signal.aborted) return;
@@ -137,7 +137,7 @@ export class FileSender {
     return record;
   }
 
-  /** S51. Sends the record first if the hub asks for it. */
+  /** Sends the record first if the hub asks for it. */
   async #send(record: AttachmentRecord, attempts: Attempts): Promise<Reception> {
     const first = await this.#sendBytes(record, attempts);
     if (first.kind !== 'REFUSED' || first.status !== lacksRecordStatus) return first;

@@ -1,4 +1,4 @@
-/** S2. The connections of a spoke to its hub: direct, or through a forward proxy by CONNECT (RFC 9110). */
+/** The connections of a spoke to its hub: direct, or through a forward proxy by CONNECT (RFC 9110). */
 import * as http from 'node:http';
 import * as https from 'node:https';
 import * as querystring from 'node:querystring';

@@ -1,4 +1,4 @@
-/** S33, S35, S60. What the replica of a hub must know about the collections that its spokes have. */
+/** S60. What the replica of a hub must know about the collections that its spokes have. */
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Condition } from '../../definitions/rules.ts';
 import type { SharedDefinition } from '../../definitions/spokes.ts';

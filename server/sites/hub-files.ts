@@ -110,7 +110,10 @@ export class HubFiles implements HubAttachments, Disposable {
     }
   }
 
-  /** S51. @throws if the connection fails */
+  /**
+   * Sends the record of an attachment that the hub lacks.
+   * @throws if the connection fails
+   */
   async sendRecord(record: AttachmentRecord, signal: AbortSignal) {
     const form = new URLSearchParams({ ...fieldsOf(record), size: String(record.size) });
     return await receptionOf(await this.#request(`/${record.id}`, { method: 'POST', body: String(form), signal }));

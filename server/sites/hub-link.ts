@@ -1,4 +1,4 @@
-/** S2. The spoke's end of the link: connects to the hub, and again after each failure, while it holds the lease. */
+/** The spoke's end of the link: connects to the hub, and again after each failure, while it holds the lease. */
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { shutdownLimits } from '../../common/limits/shutdown.ts';

@@ -10,7 +10,7 @@ export const siteHeader = 'tideline-site';
 /** The header of a site that has not taken its name yet. */
 export const newSiteHeader = 'tideline-new-site';
 
-/** S23. Says that the spoke asks and answers for unique keys. A hub of 0.4.0 needs it. */
+/** Says that the spoke asks and answers for unique keys. A hub of 0.4.0 needs it. */
 export const decidesHeader = 'tideline-decides';
 /** X9. Says that the spoke takes part in erasures. A hub refuses any other. */
 export const erasesHeader = 'tideline-erases';
@@ -25,7 +25,7 @@ export interface HubSettings extends HubToken {
   readonly url: string;
   /** A forward proxy. It may have a password. */
   readonly proxy: URL | undefined;
-  /** S16 */
+  /** Whether the documents that the site had before their collection was shared go to the hub (`--adopt`). */
   readonly adopts: boolean;
 }
 

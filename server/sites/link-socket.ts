@@ -1,4 +1,4 @@
-/** S2. The WebSocket between two sites, at either end: compression, signs of life, and bounds on what passes. */
+/** The WebSocket between two sites, at either end: compression, signs of life, and bounds on what passes. */
 import type { Duplex } from 'node:stream';
 import type { PerMessageDeflateOptions, WebSocket } from 'ws';
 import type { linkLimits } from '../../common/limits/linked-sites.ts';

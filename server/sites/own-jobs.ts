@@ -1,4 +1,4 @@
-/** S32. Leaves out the sinks and schedules that other sites run. */
+/** Leaves out the sinks and schedules that other sites run. */
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { runsHere } from '../../definitions/runs-at.ts';

@@ -1,8 +1,8 @@
 /**
  * Applies refused writes at the hub, for its operator.
- * S50. Each write becomes one transaction that was made earlier (W1), so it merges as if the hub had taken it. That
- *      transaction removes the record on condition that it is still there, so the write counts once.
- * S51. A refusal keeps no record of an attachment. The spoke owes each attachment to which it had no right.
+ * - Each write becomes one backdated transaction (W1), so it merges as if the hub had taken it. That transaction
+ *   removes the record of the refusal on condition that it is still there, so the write takes effect once.
+ * - A refusal keeps no record of an attachment. The spoke owes the bytes of each attachment to which it had no right.
  */
 import { followRemoval } from '../../access/dependents.ts';
 import { unusedCollection } from '../../access/unused.ts';

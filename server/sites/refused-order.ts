@@ -1,4 +1,4 @@
-/** S50. The order in which a hub has refused writes. */
+/** The order in which a hub has refused writes. */
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';

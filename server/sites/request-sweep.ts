@@ -1,4 +1,4 @@
-/** S61. Drops what a hub has noted about requests, once no spoke can bring a related write or a limit is reached. */
+/** Drops what a hub has noted about requests, once no spoke can bring a related write or a limit is reached. */
 import { putRecord } from '../../access/erasure.ts';
 import { expiryLimits } from '../../common/limits/jobs.ts';
 import { requestRecordLimits } from '../../common/limits/transactions.ts';

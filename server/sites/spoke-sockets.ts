@@ -1,4 +1,4 @@
-/** S2, S22. The hub's end of the links: takes the WebSockets of spokes, and hands them to the replica. */
+/** S22. The hub's end of the links: takes the WebSockets of spokes, and hands them to the replica. */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { LRUCache } from 'lru-cache';

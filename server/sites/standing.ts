@@ -2,7 +2,7 @@
 import type { Replica } from '../../replica/replica.ts';
 import type { HubLink } from './hub-link.ts';
 
-/** S13. Why a new spoke serves nothing yet; undefined if it is none. @param replica must be ready */
+/** Why a new spoke serves nothing yet; undefined if it is none. @param replica must be ready */
 export function awaitedRefresh({ hub }: Pick<Replica, 'hub'>, link: HubLink | undefined): string | undefined {
   if (link === undefined || hub.status?.cursor !== undefined) return undefined;
   const waiting = `this new spoke waits for its first documents from ${link.settings.url}`;
@@ -11,7 +11,7 @@ export function awaitedRefresh({ hub }: Pick<Replica, 'hub'>, link: HubLink | un
 }
 
 /**
- * S2. Why this server cannot act for the spoke that its site is; undefined if it can, or the site is none. Its replica
+ * Why this server cannot act for the spoke that its site is; undefined if it can, or the site is none. Its replica
  * has no name of that spoke then, and so refuses writes to shared collections, which the hub would not take.
  * @param replica must be ready
  */

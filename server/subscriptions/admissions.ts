@@ -1,6 +1,6 @@
 /**
- * L79. New subscriptions start as long work does: for some milliseconds in a turn, so that writes and events go on when
- *      all clients return at once. Waiting clients take turns, and the memory of waiting subscriptions is limited.
+ * New subscriptions start as long work does: for some milliseconds in a turn, so that writes and events go on when all
+ * clients return at once. Waiting clients take turns, and the memory of waiting subscriptions is limited.
  */
 import { ServerBusyError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
@@ -72,7 +72,7 @@ export class Admissions {
     return new Promise((resolve) => queue.starts.set(resolve, applicant));
   }
 
-  /** L100. A write of this client waits for its subscriptions, so these start ahead of a crowd. */
+  /** Starts a client's subscriptions ahead of the queue, because one of its writes is waiting for them. */
   hurry(client: string | undefined): void {
     const queue = this.#byClient.get(client);
     if (queue !== undefined && queue.starts.size > 0) this.#hurried.add(queue);

@@ -1,15 +1,16 @@
 /**
  * The connection of one client, which writes the events of all its subscriptions.
- * L32. Frames are written in the order of the events on this replica, which is that of the log, while subscriptions
- *      start and end. An event whose execution is asynchronous holds back those behind it.
- * L33. A connection that does not take what is written falls behind: its subscriptions get no events, and none are
- *      queued for them. When it reads again, all subscriptions that missed events are brought to one version, in
- *      consecutive frames with one token; later events come after these.
- * L34. Events that cannot be merged are queued, up to a limit; above it their subscription ends with an error that says
- *      where.
- * L35. So the unread bytes are bounded. A connection is closed if its client takes nothing for too long, or if too much
- *      is unsent when there is more to send.
- * L89. A connection also falls behind if the server does not keep up with executing its events.
+ *
+ * L32. Frames are written in the order of the log, while subscriptions start and end. An event whose execution is
+ * asynchronous holds back those behind it.
+ *
+ * L33. A connection falls behind if its client does not read, or if the server cannot keep up with executing its
+ * events. Its subscriptions then get no events, and none are queued. Later, all that missed events are brought to one
+ * version, in consecutive frames with one token. Events that cannot be merged are queued up to a limit, above which
+ * their subscription ends with an error that says where to resume.
+ *
+ * So the unread bytes are bounded. A connection is closed if its client reads nothing for too long, or if too much is
+ * unsent when there is more to send.
  */
 import type { GraphQLError } from 'graphql';
 import { socketLimits } from '../../common/limits/sockets.ts';
@@ -136,7 +137,10 @@ export class Connection implements SubscriberConnection {
     });
   }
 
-  /** L78. Sends a subscription that has all its events one without changes, so that it has the present token. */
+  /**
+   * Sends an event without changes to a subscription that is up to date. It then has the current token, and can resume
+   * at a replica whose recent history is short.
+   */
   renewToken(subscription: Subscription): void {
     if (subscription.isOver || this.#mustFallBehind) return;
     const event = subscription.topic.unchanged();

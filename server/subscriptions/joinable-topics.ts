@@ -1,5 +1,5 @@
 /**
- * Finds the topics that a reader with other rights may join (A49). All teams of a site may ask the same, so a reader
+ * Finds the topics that a reader with other rights may join. All teams of a site may ask the same, so a reader
  * tries only a few: those that readers with equal grants have joined last, and those that anybody has.
  */
 

@@ -77,7 +77,7 @@ export class PlainPayload extends Payload {
   }
 }
 
-/** A36. Depends on its reader only by the tag of its token (A7). */
+/** The JSON of an event that users with different rights share. Only the tag of its token differs for each (A7). */
 export class TokenPayload extends Payload {
   readonly #pieces: readonly string[];
   /** Undefined if the JSON has no tag. */

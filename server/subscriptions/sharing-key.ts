@@ -1,9 +1,11 @@
 /**
  * The key by which subscriptions are shared.
- * L30. Subscriptions are equal if they have the same query, operation, variables and rights, and both ask for tokens or
- *      both do not. The token of a subscriber that resumes does not matter: it only says where its events start.
- * A8. Readers with other rights share a topic only as its members (A49), and a user never with the admin who acts as
- *     one (A25).
+ *
+ * Subscriptions are equal if they have the same query, operation, variables and rights, and agree on whether they want
+ * tokens. The token from which a subscriber resumes does not matter: it only says where its events start.
+ *
+ * A8. Users with other rights share a topic only while they see the same, and a user never shares one with an admin who
+ * acts as that user.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -28,9 +30,9 @@ export interface SharingKeys {
   readonly characters: number;
   /** Equal for readers who share a topic without a test. */
   readonly topic: string;
-  /** A36. Equal for subscriptions that may share the execution of an event; undefined if only a topic shares it. */
+  /** Equal for subscriptions that may share the execution of an event; undefined if only a topic shares it. */
   readonly execution: string | undefined;
-  /** A49. Whether readers with an equal `execution` may also share a topic. */
+  /** Whether readers with an equal `execution` may also share a topic. */
   readonly isJoinable: boolean;
 }
 
@@ -62,14 +64,14 @@ function queryHashOf(operation: Operation, query: string): string {
 /** What tells readers with equal rights apart; undefined if nothing does. */
 function personOf(operation: Operation, request: OperationRequest, rights: Rights): unknown {
   const { principal } = request;
-  // A36. No token tells two visitors apart, and a one-time code must not reach both.
+  // No access token tells two visitors apart, and a custom resolver's one-time code must not reach both.
   const isVisitor = principal.subject === undefined && !rights.isUnlimited;
   if ((isVisitor && operation.runsForEachToken) || readsPlugins(operation, request)) return randomUUID();
   // A field of the app may have one of these names too. Then less is shared, which is safe.
   const { fieldNames } = usedNamesOf(operation.document);
   const asksForViewer = operation.definition.operation === 'query' && fieldNames.has('viewer');
   if (operation.runsCustomResolvers || asksForViewer) return principal;
-  // The URL of an attachment is signed for one principal, and `writes` lists the reader's own writes (L58).
+  // The URL of an attachment is signed for one principal, and `writes` lists the reader's own writes.
   const isPersonal = (!rights.isUnlimited && fieldNames.has('url')) || fieldNames.has('writes');
   return isPersonal ? (principal.subject ?? null) : undefined;
 }
@@ -87,7 +89,7 @@ function askedText(operation: Operation, request: OperationRequest, rights: Righ
   return canonicalJson([
     actsAsAdmin(request, rights),
     principal.viewed !== undefined,
-    // H11. A watched query may read the history, of which a visitor gets less than a user with the same rights.
+    // A watched query may read the history, of which a visitor gets less than a user with the same rights.
     operation.definition.operation === 'query' && principal.subject === undefined,
     isTokenAsked(request),
     asksForIdentities(request),

@@ -1,7 +1,7 @@
 /**
  * One subscriber's side of a subscription. graphql-ws owns the life cycle and only calls `return`; the connection
  * writes the events.
- * L14. Leaving releases everything at once and exactly once, however the subscription ends.
+ * Leaving releases everything at once and exactly once, however the subscription ends.
  */
 import type { GraphQLError } from 'graphql';
 import type { Member } from '../../access/live/members.ts';
@@ -19,7 +19,7 @@ export interface SubscriberConnection {
   /** Sends a new subscription its first event, if its topic has one. */
   begin(subscription: Subscription): void;
   offer(subscription: Subscription, event: SharedEvent): void;
-  /** S18. In the place of `offer`: merges this event and those after it, until `until` settles. */
+  /** In the place of `offer`: merges this event and those after it, until `until` settles. */
   hold(subscription: Subscription, event: SharedEvent, until: Promise<void>): void;
   /** Sends the end of a subscription after all its events. */
   end(subscription: Subscription, ending: NonNullable<Subscription['ending']>): void;
@@ -44,7 +44,7 @@ export interface SubscribedTopic {
   readonly isMerged: boolean;
   /** Undefined if its events must not be compressed. */
   readonly compressUnless?: SecretFinder | undefined;
-  /** L89. Whether the server has events that it has not got round to. */
+  /** Whether the server has a backlog of events to execute. */
   readonly isOverloaded: boolean;
   /** The number of events so far. */
   readonly count: number;
@@ -52,7 +52,7 @@ export interface SubscribedTopic {
   /** Sends the subscription nothing more, although it has not left yet. */
   stop(subscription: Subscription): void;
   first(after: string | undefined): SharedEvent | undefined;
-  /** The event as this subscription gets it. Meaningless if that moves the subscription to another topic (A50). */
+  /** The event as this subscription gets it. Meaningless if that moves the subscription to another topic. */
   payloadFor(subscription: Subscription, event: SharedEvent): Payload | Promise<Payload>;
   /** An event without changes, with the present token; undefined if its subscribers could not resume from that. */
   unchanged(): SharedEvent | undefined;
@@ -65,7 +65,7 @@ export interface SubscribedTopic {
   tooSlow(last: unknown): GraphQLError;
 }
 
-/** A49. What lets a subscription share a topic with readers who have other rights, and go on without them. */
+/** What lets a subscription share a topic with users who have other rights, and continue on its own topic later. */
 export interface Subscriber {
   /** That of a topic with its own rights. */
   readonly key: string;
@@ -107,7 +107,7 @@ export class Subscription implements AsyncIterable<never> {
     this.after = after;
   }
 
-  /** L33, L34. Whether it has fallen behind, or events that cannot be merged pile up for it. */
+  /** L33. Whether it has fallen behind, or events that cannot be merged pile up for it. */
   get isStalled(): boolean {
     return this.missed !== undefined || this.queued >= socketLimits.queuedEvents;
   }

@@ -1,8 +1,10 @@
 /**
  * All subscriptions of this server, by what they ask for.
- * L30. Equal subscriptions share one source, and one execution and serialisation of each event, errors included. Those
- *      that start at the same version share their first event.
- * L41. Their total is limited, and the share of each client, as each takes memory for as long as its reader stays.
+ *
+ * Equal subscriptions share one source, and one execution and serialisation of each event, errors included. Those that
+ * start at the same version share their first event.
+ *
+ * Their total is limited, and the share of each client, as each takes memory for as long as its reader stays.
  */
 import type { GraphQLError } from 'graphql';
 import { BadUserInputError, TooManySubscriptionsError } from '../../common/errors.ts';
@@ -35,7 +37,7 @@ export interface SubscriptionsOptions {
   readonly deliveries?: DeliveryObserver | undefined;
   readonly heap?: (SubscriptionRoom & { subscribed(change: 1 | -1): void }) | undefined;
   readonly maximum?: number;
-  /** Without it, topics never unite (A52). */
+  /** Without this scheduler, topics that show the same again are never merged. */
   readonly turns?: Pick<Turns, 'inNextTurn' | 'hasWaitingEvents'>;
 }
 
@@ -46,7 +48,7 @@ export interface Reader {
   readonly id: string;
   /** False if it left while its subscription was being opened. */
   isWaiting(): boolean;
-  /** L79. Called if its subscription must wait for its start. */
+  /** Called if the subscription must wait for its start. */
   queued?(admitted: Promise<void>): void;
   /** The open subscriptions of its connection. */
   others?(): readonly Subscription[];
@@ -64,7 +66,7 @@ export class Subscriptions implements TopicHost {
   readonly #topics = new Set<Topic>();
   readonly #byKey = new Map<string, Topic>();
   readonly #joinable = new JoinableTopics<Topic>();
-  /** A52. Those that look for an equal topic in the next turn. */
+  /** The topics that look for an equal topic to merge with in the next turn. */
   readonly #uniting = new Set<Topic>();
   /** First events at one version, by topic and the token with which their readers resume. */
   readonly #firsts = new Map<string, FirstEvent>();
@@ -121,7 +123,7 @@ export class Subscriptions implements TopicHost {
     return this.#subscribe(topic, reader, subscriber, source.after);
   }
 
-  /** A49. Like `open`, without a source. @returns undefined unless an open topic shows the same to the subscriber */
+  /** Like `open`, without a source. @returns undefined unless an open topic shows the same to the subscriber */
   join(audience: string, reader: Reader, subscriber: Subscriber, after?: string): Subscription | undefined {
     const topic = this.#admitting(audience, subscriber, after);
     return topic && this.#subscribe(topic, reader, subscriber, undefined);

@@ -1,9 +1,9 @@
 /**
- * A topic: the shared side of equal subscriptions, with one source, and one execution and serialisation of each event.
- * L31. A new subscriber gets a first event of its own, and all later events from the same turn on. So it misses nothing
- * in between.
- * A49. Its readers may have different rights. They move to another topic once they see something else (A51), and back
- *      when they see the same again (A52).
+ * A topic is the shared side of equal subscriptions: one source, and one execution and serialization of each event.
+ *
+ * A new subscriber gets a first event of its own, and all later events from the same turn on, so it misses nothing in
+ * between. Subscribers may have different rights. They move to another topic once they see something else, and back
+ * when they see the same again (A8).
  */
 
 import type { GraphQLError } from 'graphql';
@@ -35,11 +35,11 @@ export interface TopicHost {
   left(subscription: Subscription): void;
   /** Called for a topic of members who have left another. */
   opened(topic: Topic, first: Subscriber): void;
-  /** A52. Called after an execution that others could share. */
+  /** Called after an execution that others could share. */
   mayUnite(topic: Topic): void;
   /** Called when the topic has no readers any more, or has ended. */
   closed(topic: Topic): void;
-  /** S18. Undefined while the replica shows whole transactions; otherwise settles once it does. */
+  /** Undefined unless a spoke is installing a large refresh in parts. The promise settles once that is done. */
   held(): Promise<void> | undefined;
   /** The token of the present durable version. */
   token(): string;
@@ -58,7 +58,7 @@ export interface Asked {
   /** For the admin's list of open subscriptions. */
   readonly operation?: Operation | undefined;
   readonly source: Pick<Source<unknown>, 'after' | 'open'>;
-  /** A49. Equal for subscriptions that may be one topic despite their rights. */
+  /** Equal for subscriptions that may be one topic despite their rights. */
   readonly audience?: string | undefined;
   readonly compressUnless?: SecretFinder | undefined;
   /** Whether the readers may ask how many events were merged. */
@@ -95,7 +95,7 @@ export class Topic implements SubscribedTopic {
   #guests: Map<Member, Subscription> | undefined;
   /** By the events of the topics that the readers have left. */
   #inherited: WeakMap<SharedEvent, SharedEvent> | undefined;
-  /** Whether the last execution was for this topic's rights alone (A36). */
+  /** Whether the last execution was for this topic's rights alone. */
   #isPersonal = false;
   #caughtUp: WeakMap<object, CaughtUp> | undefined;
   #newest: unknown;
@@ -151,7 +151,10 @@ export class Topic implements SubscribedTopic {
     return this.#source.membership?.signatureOf(member) ?? '';
   }
 
-  /** A49. If it returns true, a subscription of this subscriber must join in this turn. @param after its token */
+  /**
+   * Whether a subscriber with other rights sees the same as this topic. If so, its subscription must join in this turn.
+   * @param after the token from which it resumes
+   */
   admits({ member }: Subscriber, after?: string): boolean {
     const { membership } = this.#source;
     if (membership === undefined || this.#isPersonal || (after !== undefined && membership.resumes)) return false;
@@ -184,7 +187,10 @@ export class Topic implements SubscribedTopic {
     this.#joining?.delete(subscription);
   }
 
-  /** A42. The topic makes no more events and takes no more readers. Its readers wait until they are dismissed. */
+  /**
+   * Stops the topic's events, because its rights are outdated. It takes no more subscribers, and its own wait until
+   * they are disconnected.
+   */
   freeze(): void {
     this.#isFrozen = true;
     this.#host.closed(this);
@@ -226,7 +232,7 @@ export class Topic implements SubscribedTopic {
     return payload;
   }
 
-  /** A52. Moves readers to the first of these topics that shows the same to more of them. */
+  /** Moves subscribers to the first of these topics that shows the same, and has at least as many of them. */
   uniteWith(others: (subscriber: Subscriber) => readonly Topic[]): void {
     const { membership } = this.#source;
     const [first] = this.#members;

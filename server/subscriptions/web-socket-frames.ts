@@ -68,13 +68,13 @@ export class WebSocketFrames {
 const smallAsString = (bytes: Buffer): Buffer | string =>
   bytes.length > socketLimits.copiedFrameBytes ? bytes : bytes.toString('latin1');
 
-/** A short text in ASCII needs no buffer. Each member of a topic has a text of its own (A49). */
+/** A short text in ASCII needs no buffer. Each member of a topic has a text of its own. */
 function bytesOf(text: string): Buffer | string {
   const isShortAscii = text.length <= socketLimits.copiedFrameBytes && Buffer.byteLength(text) === text.length;
   return isShortAscii ? text : smallAsString(Buffer.from(text));
 }
 
-/** L86. A long event in pieces. The first piece has the reader's id, and all readers share the others. */
+/** A long event in pieces. The first piece has the reader's id, and all readers share the others. */
 export class PiecedFrames {
   readonly #tail: Buffer;
   readonly shared: SharedBytes | undefined;

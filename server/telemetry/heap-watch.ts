@@ -55,7 +55,7 @@ export class HeapWatch implements SubscriptionRoom, Disposable {
     );
     this.#stop = heap.onFullCollection(() => {
       this.#usedBytes = heap.usedBytes();
-      // L80. A collection keeps what was in use when it began, and Node reports it some turns after its end.
+      // A collection keeps what was in use when it began, and Node reports it some turns after its end.
       this.#measuredSubscriptions = this.#peakSubscriptions;
       this.#peakSubscriptions = this.#subscriptions;
     });
@@ -74,7 +74,7 @@ export class HeapWatch implements SubscriptionRoom, Disposable {
     this.#peakSubscriptions = Math.max(this.#peakSubscriptions, this.#subscriptions);
   }
 
-  /** L80. Between two full collections, the heap is taken to grow and shrink with the number of subscriptions. */
+  /** Between two full collections, the heap is taken to grow and shrink with the number of subscriptions. */
   get refusal(): TooManySubscriptionsError | undefined {
     const mostBytes = socketLimits.subscribedHeapShare * this.#fullBytes;
     const estimate = (this.#usedBytes * this.#subscriptions) / this.#measuredSubscriptions;

@@ -1,8 +1,9 @@
 /**
  * The processor time that each client may use at this replica: a token bucket, which holds a reserve and refills at a
  * steady rate. Nobody knows the time of an operation in advance, so the client pays after each turn.
- * Q50. A client without time left is slowed down, not locked out: its long work waits between turns until the bucket
- *      has refilled, and its short operations run at once. Only one that keeps adding to its debt is refused.
+ *
+ * A client without time left is slowed down, not locked out: its long work waits between turns until the bucket has
+ * refilled, and its short operations run at once. Only one that keeps adding to its debt is refused.
  */
 import { rateLimits } from '../../common/limits/rates.ts';
 import type { Timers } from '../../replica/environment/timers.ts';

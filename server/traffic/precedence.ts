@@ -1,7 +1,8 @@
 /**
- * L100. Joins get the time that requests leave. A write takes several turns of the event loop, and a new connection
- *       takes one turn for each connection ahead of it. So joins skip the turns in which a request or a socket has
- *       arrived, which keeps those short. They still get a share of the time if these never stop arriving.
+ * Gives requests precedence over joining: the handshakes of sockets and the starts of subscriptions. A write takes
+ * several turns of the event loop, and a new connection takes one turn for each connection ahead of it. So joining
+ * skips the turns in which a request or a socket has arrived, which keeps those short. It still gets a share of the
+ * time if these never stop arriving.
  */
 import { socketLimits } from '../../common/limits/sockets.ts';
 import { turnLimits } from '../../common/limits/turns.ts';

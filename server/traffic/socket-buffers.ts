@@ -1,7 +1,7 @@
 /**
- * The send buffers of all connections: bytes sent and not yet read, and bytes being sent.
- * L43. Their total is bounded. Above the bound the most expensive connections are cut off, until an eighth of it is
- *      free. Bytes shared by several connections count once, and cost each connection its share.
+ * Bounds the total of all connections' send buffers: bytes sent and not yet read, and bytes being sent. Above the
+ * bound, the most expensive connections are dropped, until an eighth of it is free. Bytes that several connections
+ * share count once, and cost each connection its share.
  */
 import type { Logger } from '../../common/logger.ts';
 

@@ -1,14 +1,14 @@
 /**
- * L79. Node accepts one connection in a turn, and a socket's handshake, token and subscriptions make that turn long.
- *      When all clients return at once, the connection of a write would time out behind them in the system's backlog.
- *      So handshakes wait for a turn in which neither a socket nor a request has arrived (L100).
+ * Node accepts one connection in a turn, and a socket's handshake, token and subscriptions make that turn long. When
+ * all clients return at once, the connection of a write would time out behind them in the system's backlog. So
+ * handshakes wait for a turn in which neither a socket nor a request has arrived.
  */
 import type { Turns } from '../../replica/environment/turns.ts';
 import { type Arrivals, Precedence } from '../traffic/precedence.ts';
 
 /** More than one, so that handshakes keep up with sockets that arrive in most turns. */
 const fewestAnswered = 4;
-/** L89. A busy server has few turns, so each answers a handshake for so many of its milliseconds, up to a limit. */
+/** A busy server has few turns, so a turn answers one handshake for this many of its milliseconds, up to a limit. */
 const millisecondsEach = 5;
 const mostAnswered = 32;
 

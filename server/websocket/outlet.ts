@@ -65,7 +65,7 @@ export class WebSocketOutlet implements Outlet, Line {
   readonly #closing: (() => void) | undefined;
   /** Set once: the connection that uses this outlet. */
   connection: Connection | undefined;
-  /** L86. Whether long messages go in pieces. */
+  /** Whether long messages go in pieces. */
   sendsPieces = false;
   /** The value of `#unfinishedBytes` at the last look. */
   #unfinishedAtLook = 0;
@@ -104,7 +104,10 @@ export class WebSocketOutlet implements Outlet, Line {
     return takenBytes(this.#stream);
   }
 
-  /** L86. A reader of pieces reports its progress, which the buffers on the way may hide for minutes. */
+  /**
+   * The bytes received from a client that reads pieces. Its pings show its progress, which network buffers may hide for
+   * minutes.
+   */
   get reportedBytes(): number | undefined {
     return this.sendsPieces ? this.receivedBytes : undefined;
   }
@@ -140,7 +143,10 @@ export class WebSocketOutlet implements Outlet, Line {
     this.#unfinishedBytes -= data.length + controlHeadBytes;
   }
 
-  /** L86. Called at intervals. A client's pings wait behind its own long message, so it is told that bytes arrive. */
+  /**
+   * Called at intervals. A client's pings wait behind its own long message, so the server sends pongs unasked to show
+   * that bytes are arriving.
+   */
   reportProgress(): void {
     const isArriving = this.#unfinishedBytes > Math.max(this.#unfinishedAtLook, 0);
     this.#unfinishedAtLook = this.#unfinishedBytes;
@@ -158,7 +164,8 @@ export class WebSocketOutlet implements Outlet, Line {
     const frames = this.#framesOf(payload, this.#deflates ? compressUnless : undefined);
     const isCorked = this.#corkPostponed();
     frames.write(this.#stream, id, frames.shared && this.#buffer.share(frames.shared));
-    // Not in the next tick: a room measures the time that its readers take (E4).
+    // The stream is uncorked now, and not in the next tick, because a presence room measures the time that its readers
+    // take.
     if (isCorked) this.#stream.uncork();
     this.#measure();
   }
@@ -183,7 +190,7 @@ export class WebSocketOutlet implements Outlet, Line {
     this.#send(text, this.#deflates && isWorthDeflating(text) && compressUnless?.areIn(text) === false);
   }
 
-  /** E12. Lets the answer to this operation wait for the next message. */
+  /** Lets the answer to this operation wait for the next message. */
   postpone(id: string): void {
     this.#postponed ??= new PostponedAnswers(() => this.#sendPostponed());
     this.#postponed.expect(id);

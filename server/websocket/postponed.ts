@@ -1,6 +1,6 @@
 /**
- * E12. The answers to moves in a crowded room wait for the next thing that is sent to their connection, usually the
- *      room's event: a system call costs more than the move itself. The wait and the waiting text are bounded.
+ * In a crowded presence room, the answer to `setPresence` waits for the next message to its connection, usually the
+ * room's event: a system call costs more than the mutation itself. The wait and the waiting text are bounded.
  */
 import { presenceLimits } from '../../common/limits/presence.ts';
 

@@ -73,7 +73,7 @@ export class WebSocketSession implements Holder, Dismissible {
   readonly #executed = new Map<string, SecretFinder | undefined>();
   /** How many of the running operations are subscriptions. */
   #opening = 0;
-  /** L79. Resolves once the last subscription that had to wait may start. */
+  /** Resolves once the last subscription that had to wait may start. */
   #admitted: Promise<void> | undefined;
   /** The current message, if JSON.parse may round a number in it. */
   #withManyDigits: string | undefined;
@@ -124,7 +124,7 @@ export class WebSocketSession implements Holder, Dismissible {
   #visit(id: string): Visitor {
     this.#visitor ??= this.#options.presence.visitor(this.principal.subject, this.client);
     if (!this.outlet.isOpen) this.leaveRooms();
-    // E12. The answer is two messages, and a system call costs more than the move itself.
+    // The answer is two messages, and a system call costs more than the move itself.
     if (this.#visitor.isInCrowd && this.#connection.size > 0) this.outlet.postpone(id);
     else this.outlet.cork();
     return this.#visitor;
@@ -140,7 +140,7 @@ export class WebSocketSession implements Holder, Dismissible {
   }
 
   /**
-   * L77. Answers the running operations, starts no others, and closes with 1012. So an operation that has no answer
+   * Answers the running operations, starts no others, and closes with 1012. So an operation that has no answer
    * then was not run, and its client may send it to another replica.
    */
   async dismiss(): Promise<void> {
@@ -390,7 +390,10 @@ export class WebSocketSession implements Holder, Dismissible {
     if (this.#opening > 1) this.outlet.gather(this.#options.turns);
   }
 
-  /** L79. A socket with nothing to lose is closed in the place of a refusal, as stock clients retry only that. */
+  /**
+   * Closes a socket without running operations instead of refusing a subscription, because standard clients retry only
+   * after a close.
+   */
   #closesInstead(problem: string): boolean {
     const hasNothingToLose = this.#connection.size === 0 && this.#executed.size === this.#opening;
     if (hasNothingToLose) this.outlet.close(tryAgainLater, problem);

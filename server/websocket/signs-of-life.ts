@@ -1,8 +1,8 @@
 /**
- * Detects whether the client of a WebSocket is still there.
- * L44. Any progress is a sign of life: every byte that it sends, and every unsent byte that it takes. A client is
- *      pinged only if nothing is unsent, because the ping would have to wait. The answer may take as long as a slow
- *      line needs for the bytes that the operating system may have buffered before it.
+ * Detects whether the client of a WebSocket is still there. Any progress is a sign of life: each byte that it sends,
+ * and each unsent byte that it accepts. A client is pinged only if nothing is unsent, because the ping would have to
+ * wait. The answer may take as long as a slow network needs for the bytes that the operating system may have buffered
+ * before it.
  */
 import { socketLimits } from '../../common/limits/sockets.ts';
 
@@ -12,7 +12,7 @@ export interface Line {
   /** Bytes accepted by the operating system. */
   readonly takenBytes: number;
   readonly unsentBytes: number;
-  /** L86. Whether a reader of pieces has much to read that it has not confirmed. */
+  /** Whether a client that gets messages in pieces has much to read that it has not confirmed. */
   readonly isReadingPieces?: boolean;
 }
 
@@ -42,7 +42,7 @@ export class SignsOfLife {
       this.#isAwaited = false;
     }
     if (unsentBytes > 0) {
-      // The connection closes itself if the client takes nothing of that (L35).
+      // The connection closes itself if the client accepts none of the unsent bytes.
       this.#isAwaited = false;
       return 'wait';
     }

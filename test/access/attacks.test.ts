@@ -1,4 +1,4 @@
-/** The attacks of docs/internals/access.md, each tried on a running server. */
+/** Attempts to learn or change what the access rules hide, each tried on a running server. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
@@ -86,11 +86,11 @@ describe('an attacker', () => {
   it.each([
     ['a query', '{ documents(collection: "records", orderBy: { path: "salary" }) { totalCount } }'],
     ['a typed query', '{ records(orderBy: { salary: ASC }) { totalCount } }'],
-  ])('A2: cannot compare hidden values by the order of %s', async (_, query) => {
+  ])('cannot compare hidden values by the order of %s', async (_, query) => {
     expect(await told(ann, query)).toMatchObject(refusal({ code: 'BAD_USER_INPUT', argument: 'orderBy' }));
   });
 
-  it('A3: cannot confirm a guess with a cursor to the document of somebody else', async () => {
+  it('cannot confirm a guess with a cursor to the document of somebody else', async () => {
     const long = (last: string) => `${'m'.repeat(300)}${last}`;
     await put({ _id: 'bobs', title: long('5') });
     await put({ _id: 'anns', title: long('3') });
@@ -106,7 +106,7 @@ describe('an attacker', () => {
     expect(shown).not.toEqual(unknown);
   });
 
-  it('A4: cannot count the documents of others', async () => {
+  it('cannot count the documents of others', async () => {
     const counts = `{ replica { documentCount } collections { name documentCount }
       documents(collection: "records", first: 1) { totalCount pageInfo { hasNextPage } } }`;
     const before = await told(ann, counts);
@@ -116,7 +116,7 @@ describe('an attacker', () => {
     expect(await told(ann, counts)).toEqual(before);
   });
 
-  it('A5: cannot find out a hidden value by a write that conflicts with it', async () => {
+  it('cannot find out a hidden value by a write that conflicts with it', async () => {
     await put({ _id: 'without', owner: 'ann' });
     const attempts = [
       '{ increment: { path: "bonus", by: 1 } }',
@@ -208,7 +208,7 @@ describe('an attacker', () => {
     for (const one of watching) await one[Symbol.asyncDispose]();
   });
 
-  it('A9: cannot use a token that stood in a URL, as logs and histories keep URLs', async () => {
+  it('cannot use a token that stood in a URL, as logs and histories keep URLs', async () => {
     const token = await tokenOf({ sub: 'ann' });
     const query = encodeURIComponent('{ viewer { subject } }');
     for (const name of ['authorization', 'access_token', 'token', 'jwt']) {
@@ -219,7 +219,7 @@ describe('an attacker', () => {
     }
   });
 
-  it('A10: cannot put the attachment of somebody else into a document of their own', async () => {
+  it('cannot put the attachment of somebody else into a document of their own', async () => {
     const id = await bob.uploaded('a contract');
     const claim = (attachment: string) =>
       told(

@@ -1,4 +1,4 @@
-/** A27. A dry run is judged like a write, and uses nothing up. */
+/** A dry run is judged like a write, and uses nothing up. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -55,7 +55,7 @@ const first = { upsertPurchase: { purchase: { number: 1 } } };
 const asAnn = { viewAs: { sub: 'ann' }, dryRun: true };
 
 describe('a dry run', () => {
-  it('A27: stores nothing, and uses up no number, unique value, idempotency key or event', async () => {
+  it('stores nothing, and uses up no number, unique value, idempotency key or event', async () => {
     const shop = await openShop();
     const version = () => shop.run('{ replica { version { position } documentCount } }');
     const before = await version();
@@ -73,7 +73,7 @@ describe('a dry run', () => {
     expect(shop.delivered).toEqual(['real']);
   });
 
-  it('A27: fails where the write would, with the same error', async () => {
+  it('fails where the write would, with the same error', async () => {
     const shop = await openShop();
     await shop.run(order('first'));
     const codes = [];

@@ -104,7 +104,7 @@ describe.each([
 ])('a field with a filter in `read`, %s indexes,', (_, hasIndexes) => {
   openSite(hasIndexes);
 
-  it('A15, A16: is absent for documents, filters and references where the filter does not hold', async () => {
+  it('A15: is absent for documents, filters and references where the filter does not hold', async () => {
     expect(await ann.run('{ issues { nodes { budget note contact { phone } blocker { _id } } } }')).toEqual({
       issues: {
         nodes: [
@@ -128,7 +128,7 @@ describe.each([
     expect(idsAt(await ann.run(`mutation { ${updated} }`), 'updateIssues.issues')).toBe('a');
   });
 
-  it('A17: is absent for orders, cursors, groups and relevance', async () => {
+  it('is absent for orders, cursors, groups and relevance', async () => {
     expect(await ids('orderBy: [{ budget: ASC }]')).toBe('cdba');
     expect(await ids('orderBy: [{ budget: DESC }], first: 2, offset: 1')).toBe('bc');
     const page = await ann.run('{ issues(orderBy: [{ budget: ASC }], first: 1) { pageInfo { endCursor } } }');
@@ -165,7 +165,7 @@ describe.each([
 describe('a field with a filter', () => {
   openSite(true);
 
-  it('A18, A19: makes no event while it is hidden, and one in the transaction that shows or hides it', async () => {
+  it('makes no event while it is hidden, and one in the transaction that shows or hides it', async () => {
     const live = 'subscription { issues(orderBy: [{ budget: DESC }], first: 2) { nodes { _id budget } } }';
     await using issues = await ann.subscribe(live);
     await using ofBob = await api.as(person('bob')).subscribe(live);
@@ -195,7 +195,7 @@ describe('a field with a filter', () => {
     });
   });
 
-  it('A10: lends its attachment only to those who see it', async () => {
+  it('lends its attachment only to those who see it', async () => {
     const upload = 'mutation ($file: File!) { uploadAttachment(file: $file) { id } }';
     const id = textAt(await api.as(operator).run(upload, { file: await api.file('plan') }), 'uploadAttachment.id');
     await asAdmin(update('c', `{ file: "${id}" }`));
@@ -206,7 +206,7 @@ describe('a field with a filter', () => {
     expect(await ann.run(read)).toEqual({ attachment: { size: 4 } });
   });
 
-  it('A20: in `read` is written only where it exists, before and after, whatever its value is', async () => {
+  it('in `read` is written only where it exists, before and after, whatever its value is', async () => {
     await ann.run(update('a', '{ budget: 4 }'));
     const refusal = await ann.refused(update('c', '{ budget: 7 }'));
     expect(refusal).toMatchObject({ code: 'FORBIDDEN', message: expect.stringContaining('you may not write budget') });
@@ -229,7 +229,7 @@ describe('a field with a filter', () => {
     expect(await api.as(person('bob')).run('{ issue(id: "b") { note } }')).toEqual({ issue: { note: 'red' } });
   });
 
-  it('A20: in `write` must hold before and after the write, or as its two sides say', async () => {
+  it('in `write` must hold before and after the write, or as its two sides say', async () => {
     const refused = async (id: string, set: string) => (await ann.refused(update(id, set))).message;
     await ann.run(update('a', '{ priority: 1 }'));
     expect(await refused('c', '{ priority: 1, workspace: "one" }')).toContain('priority.write fails on workspace');

@@ -24,7 +24,7 @@ const combinationsOf = (one: object, other: object): readonly object[] =>
     { children: { none: where } },
   ]);
 
-it('A43: a rule implies itself, and implies another only if that one shows all that it shows', async () => {
+it('a rule implies itself, and implies another only if that one shows all that it shows', async () => {
   const law = fc.property(
     condition,
     condition,

@@ -34,7 +34,7 @@ async function openWith(projects: number, turnMilliseconds: number): Promise<Api
   return opened;
 }
 
-describe('A14: a rule that follows a reference', () => {
+describe('a rule that follows a reference', () => {
   let api: Api;
   beforeAll(async () => {
     api = await openWith(8_000, 0);
@@ -99,7 +99,7 @@ describe('A14: a rule that follows a reference', () => {
     expect(searches).toBe(1);
   });
 
-  it('L73: needs no search for a live query that shows such documents behind a reference', async () => {
+  it('needs no search for a live query that shows such documents behind a reference', async () => {
     await using watched = await user().subscribe('subscription { tasks { nodes { note { _id } } } }');
     expect(await watched.next()).toEqual({ tasks: { nodes: [] } });
 
@@ -127,7 +127,7 @@ describe('A14: a rule that follows a reference', () => {
   });
 });
 
-it('A14: a live list is refused if its rule holds for too many documents behind a reference, and nothing else is', async () => {
+it('a live list is refused if its rule holds for too many documents behind a reference, and nothing else is', async () => {
   await using api = await openWith(liveLimits.liveDocuments + 1, 10);
   const owner = api.as(person('owner'));
   const refusal = { code: 'PAYLOAD_TOO_LARGE', message: expect.stringContaining('access rule finds in projects') };

@@ -36,7 +36,7 @@ const notes = `subscription ($after: CausalToken) { documents(collection: "notes
 const eventOf = (data: unknown): unknown => Reflect.get(Object(data), 'documents');
 
 describe('a live query under a rule', () => {
-  it('L5: reports lost access in the event of the transaction that removed it', async () => {
+  it('reports lost access in the event of the transaction that removed it', async () => {
     await write({ _id: 'a', owner: 'ann' });
     await write({ _id: 'b', owner: 'ann' });
     await using subscription = await api.as(ann).subscribe(notes);
@@ -160,7 +160,7 @@ describe('the transactions under a rule', () => {
 });
 
 describe('changes under a rule', () => {
-  it('L57: do not name documents that their reader never saw', async () => {
+  it('do not name documents that their reader never saw', async () => {
     const ask = `query ($after: CausalToken) { changes(collection: "notes", after: $after) {
       initial documents { _id } removed { _id } token } }`;
     for (const _id of ['kept', 'lost']) await write({ _id, owner: 'ann' });

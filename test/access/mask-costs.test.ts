@@ -29,7 +29,7 @@ const [withMask, withoutMask] = [
 const byRank = [{ path: ['rank'], direction: 'ASC' }] as const;
 
 describe('a mask', () => {
-  it('A17, A18: costs a verdict for each workspace on a page, and nothing for other tenants', async () => {
+  it('costs a verdict for each workspace on a page, and nothing for other tenants', async () => {
     await using api = await openApi(masked);
     await commit(api.replica, [
       ...many('workspaces', 'w', 300, () => ({ isPaid: true })),

@@ -66,7 +66,7 @@ describe('a tracker with memberships', () => {
     for (const attempt of attempts) expect(await write('ann', attempt)).toBe(undefined);
   });
 
-  it('Q33: lets no membership vouch for itself, whether it is new or moves', async () => {
+  it('lets no membership vouch for itself, whether it is new or moves', async () => {
     const move = 'updateMembership(id: "acme:ann", set: { workspace: "zeta" }) { __typename }';
 
     expect(await write('dan', join('acme', 'dan', 'OWNER'))).toBe('FORBIDDEN');
@@ -74,12 +74,12 @@ describe('a tracker with memberships', () => {
     expect(await seenBy('ann', 'issues')).toEqual(['in acme']);
   });
 
-  it('Q33: lets an owner step down, and judges the next write of the transaction by that', async () => {
+  it('lets an owner step down, and judges the next write of the transaction by that', async () => {
     expect(await write('ann', join('acme', 'ann'), join('acme', 'dan'))).toBe('FORBIDDEN');
     expect(await write('ann', join('acme', 'dan'), join('acme', 'ann'))).toBe(undefined);
   });
 
-  it('Q33: takes only the first membership from the founder, and none from others', async () => {
+  it('takes only the first membership from the founder, and none from others', async () => {
     await write('dan', found('new', 'dan'));
     const second = upsert('memberships', 'workspace: "new", user: "dan", role: "OWNER"');
 
@@ -88,13 +88,13 @@ describe('a tracker with memberships', () => {
     expect(await write('dan', join('new', 'dan'))).toBe(undefined);
   });
 
-  it('Q32: judges each document of one request by the writes before it', async () => {
+  it('judges each document of one request by the writes before it', async () => {
     const demote = 'updateMemberships(where: { workspaceId: { eq: "acme" } }, set: { role: MEMBER }) { __typename }';
 
     expect(await write('ann', demote)).toBe('FORBIDDEN');
   });
 
-  it('Q32: reads each field of a mutation with the rights that the writes before it leave', async () => {
+  it('reads each field of a mutation with the rights that the writes before it leave', async () => {
     const shown = '{ issue { workspace { _id } comments { totalCount } } }';
     const touch = `upsertComment(comment: { issue: "in acme" }) { comment ${shown} }`;
     const leave = 'updateMembership(id: "acme:ann", set: { user: "dan" }) { membership { workspace { _id } } }';
@@ -127,7 +127,7 @@ describe('a tracker with memberships', () => {
     expect(await write('eve', upsert('users', '_id: "eve"'))).toBe(undefined);
   });
 
-  it('A10: lets a member use the files of the workspace, until the membership ends', async () => {
+  it('lets a member use the files of the workspace, until the membership ends', async () => {
     const file = await api.file('a photo');
     const upload = 'mutation ($file: File!) { uploadAttachment(file: $file) { id } }';
     const [, photo = ''] = /"id":"([^"]+)"/.exec(JSON.stringify(await api.as(operator).run(upload, { file }))) ?? [];

@@ -9,7 +9,7 @@ const inAcme = (user: string, role = 'MEMBER') => ({ workspace: 'acme', user, ro
 describe.each([
   ['with', tracker.indexes],
   ['without', []],
-])('Q31: %s indexes', (_, indexes) => {
+])('%s indexes', (_, indexes) => {
   function openAcme() {
     const site = openSite(tracker, indexes);
     const { a, b, settle, readerOf } = site;

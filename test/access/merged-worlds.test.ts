@@ -1,8 +1,7 @@
 /**
  * Two worlds, one reader, with two replicas in each world and concurrent writes. Ann shares nothing with the reader,
  * and the worlds differ only in the texts that she writes. So the reader must be told the same in both, at each
- * replica, after each step. The histories leave out the limits that docs/internals/access.md states in the
- * section "Rules after a merge".
+ * replica, after each step. The histories leave out the undetectable mixtures that replica/crdt/unsettled.ts lists.
  */
 
 import * as fc from 'fast-check';
@@ -297,7 +296,7 @@ class World {
 }
 
 it(
-  'A15, A22, A23, R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
+  'A15, R1, R2, R3: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
   async () => {
     const definitions = fc.constantFrom(
       ...conditions.flatMap((one) => [definitionsBy(one, false), definitionsBy(one, true)]),

@@ -254,7 +254,7 @@ describe('R3: the id of a removed document', () => {
   });
 });
 
-it('A5: hasConflicts is refused to a reader with hidden fields', async () => {
+it('hasConflicts is refused to a reader with hidden fields', async () => {
   const query = '{ documents(collection: "salaries", where: { not: { hasConflicts: false } }) { totalCount } }';
   expect((await a.ask(query, {}, bob)).errors).toMatchObject([{ extensions: { code: 'BAD_USER_INPUT' } }]);
   expect((await a.ask(query, {}, await user('fay', 'finance'))).errors).toEqual([]);

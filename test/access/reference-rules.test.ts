@@ -74,7 +74,7 @@ function writerOver(all: readonly Folder[], access: object): GuardedWriter {
   return new GuardedWriter(documents, rightsByRules(definitions)(person('ann')), 'ann');
 }
 
-it('A14: a rule allows the same documents one by one as in a list, to read and to remove', async () => {
+it('a rule allows the same documents one by one as in a list, to read and to remove', async () => {
   await fc.assert(
     fc.property(tree, fc.array(folder, { minLength: 4, maxLength: 4 }), (rule, all) => {
       const ids = all.map((_, id) => String(id));

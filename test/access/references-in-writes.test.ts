@@ -26,7 +26,7 @@ const upsertMany = (name: string) =>
   `mutation ($documents: [JSON!]!) { upsertMany(collection: "${name}", documents: $documents) { __typename } }`;
 const ann = () => api.as(person('ann'));
 
-describe('A13: the rule for a document before an update', () => {
+describe('the rule for a document before an update', () => {
   it.each([
     'updateFolder(id: "root", set: { owner: "bob" })',
     'updateFolders(where: { _id: { eq: "root" } }, set: { owner: "bob" })',
@@ -46,7 +46,7 @@ describe('A13: the rule for a document before an update', () => {
 });
 
 describe('a request that writes to many documents', () => {
-  it.each(['files', 'folders'])('A14: judges each without a search behind its reference: %s', async (name) => {
+  it.each(['files', 'folders'])('judges each without a search behind its reference: %s', async (name) => {
     const documents = Array.from({ length: 100 }, (_, n) => ({ _id: `d${n}`, parent: 'root' }));
     const where = `collection: "${name}", where: { path: "_id", in: ${JSON.stringify(documents.map(({ _id }) => _id))} }`;
     const scans = async (query: string, variables = {}) => {

@@ -117,7 +117,7 @@ describe('a rule that follows a reference', () => {
     });
   });
 
-  it('Q41: tells a client that keeps a copy of the documents that it has lost', async () => {
+  it('tells a client that keeps a copy of the documents that it has lost', async () => {
     const changes = `query ($after: CausalToken) {
       changes(collection: "notes", after: $after, first: 1) { initial documents { _id } removed { _id } token hasMore } }`;
     const first = await api.as(ann).run(changes);

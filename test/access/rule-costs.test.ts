@@ -69,7 +69,7 @@ const typed = (name: string, where: TypedInput) => (reader: GuardedReader) => {
   return listOf(name, { filter })(reader);
 };
 
-describe('Q3: a member of two workspaces reads no more documents among 2,000 than among 20', () => {
+describe('a member of two workspaces reads no more documents among 2,000 than among 20', () => {
   const sites = [20, 2_000].map((count) =>
     open({
       users: { ann: {}, ...numbered('u', count, () => ({})) },
@@ -108,7 +108,7 @@ it.each([
   ['whether a map has a key', path('members', claim('sub')).exists()],
   ['a member of a list', { guests: { contains: claim('sub') } }],
   ['a field', { owner: { eq: claim('sub') } }],
-])('Q36: a rule that looks for a claim in %s brings its index', (_, member: object) => {
+])('a rule that looks for a claim in %s brings its index', (_, member: object) => {
   const fields = { members: mapOf(boolean()), guests: list(id()), owner: id() };
   const definitions = checkDefinitions({
     projects: collection('Project', fields, { access: { read: signedIn(member) } }),
@@ -146,7 +146,7 @@ describe('beside 2,000 issues', () => {
     comments: numbered('c', 2_000, (n) => ({ issue: `i${n}`, author: `u${n % 400}`, at: n })),
   });
 
-  it('Q35: the comments of 200 cards cost a member one document each, and their counts no more', () => {
+  it('the comments of 200 cards cost a member one document each, and their counts no more', () => {
     const board = (reader: GuardedReader) =>
       pageOf(reader, 'issues', { filter: eq('workspace', 'large'), first: 200 }).documents.map((issue) =>
         atOnce(pageOf(reader, 'comments', { filter: eq('issue', issue.id), first: 0 }).totalCount()),
@@ -158,14 +158,14 @@ describe('beside 2,000 issues', () => {
     expect(member.read).toBeLessThanOrEqual(admin.read + 200 + 5);
   });
 
-  it('Q32: one membership is found without reading the others of its workspace or its user, and only once', () => {
+  it('one membership is found without reading the others of its workspace or its user, and only once', () => {
     const twice = (issue: string) => (reader: GuardedReader) => [1, 2].map(() => reader.get('issues', issue)?.id);
 
     expect(cost('ann', twice('i300'))).toEqual({ found: ['i300', 'i300'], read: 4 });
     expect(cost('cy', twice('i601'))).toEqual({ found: ['i601', 'i601'], read: 4 });
   });
 
-  it('Q3: a filter that leaves few comments costs these, and not the issues in sight', () => {
+  it('a filter that leaves few comments costs these, and not the issues in sight', () => {
     const { found, read } = cost('ann', listOf('comments', { filter: eq('author', 'u0') }));
 
     expect(found).toEqual([['c1200', 'c1600', 'c400', 'c800'], 4]);
@@ -174,21 +174,21 @@ describe('beside 2,000 issues', () => {
 
   const newest = (reader: GuardedReader) => idsOf(pageOf(reader, 'comments', { order: byTime, first: 2 }).documents);
 
-  it('Q34: a reader who sees much gets the newest comments by a walk', () => {
+  it('a reader who sees much gets the newest comments by a walk', () => {
     const { found, read } = cost('ann', newest);
 
     expect(found).toEqual(['c1998', 'c1996']);
     expect(read).toBeLessThan(50);
   });
 
-  it('Q34: a walk that finds nothing gives way to the list', () => {
+  it('a walk that finds nothing gives way to the list', () => {
     const { found, read } = cost('bob', newest);
 
     expect(found).toEqual(['c299', 'c298']);
     expect(read).toBeLessThan(4 * 300);
   });
 
-  it('Q3, Q34, Q35, L21: each page is that of the documents which the reader gets one by one', async () => {
+  it('L21: each page is that of the documents which the reader gets one by one', async () => {
     const filters = fc.constantFrom<Filter | undefined>(
       undefined,
       eq('author', 'u1'),

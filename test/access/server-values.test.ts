@@ -47,7 +47,7 @@ const post = (path: string, body: object, who: Who) =>
     body: JSON.stringify(body),
   });
 
-it('D1: concurrent writes show the editor and the time of the later one, and list neither as a conflict', async () => {
+it('concurrent writes show the editor and the time of the later one, and list neither as a conflict', async () => {
   await write(a, upsert('notes', 'edited'), ann);
   await site.apart(() =>
     Promise.all([
@@ -61,7 +61,7 @@ it('D1: concurrent writes show the editor and the time of the later one, and lis
   expect((await read(b, 'notes', 'edited')).value).toEqual(value);
 });
 
-it('D3: only the admin settles who of two creators is the author', async () => {
+it('only the admin settles who of two creators is the author', async () => {
   const both = (who: Who, server: EmbeddedServer) =>
     write(server, `n: ${upsert('notes', 'twice')} d: ${upsert('diaries', 'twice')}`, who);
   await site.apart(() => Promise.all([both(ann, a), both(bob, b)]));
@@ -75,14 +75,14 @@ it('D3: only the admin settles who of two creators is the author', async () => {
   expect(await read(a, 'notes', 'twice')).toMatchObject({ value: { meta: { author: 'bob' } }, conflicts: [] });
 });
 
-it('D1: a repeated request keeps the values of the first, at any replica', async () => {
+it('a repeated request keeps the values of the first, at any replica', async () => {
   const once = { ...ann, 'idempotency-key': 'once' };
   const first = await write(a, upsert('notes', 'once'), once);
   const again = await write(b, upsert('notes', 'once'), { ...once, 'causality-token': first.token ?? '' });
   expect(again.data).toEqual(first.data);
 });
 
-it('D2, D8: hold for the API without GraphQL, and against a user who asks to be the admin', async () => {
+it('hold for the API without GraphQL, and against a user who asks to be the admin', async () => {
   const commands = [{ method: 'upsert', collection: 'diaries', id: 'rest', value: { author: 'bob' } }];
   expect((await post('store/write', { commands }, ann)).status).toBe(200);
   const query = `mutation { ${upsert('diaries', 'asked', 'author: "bob"')} }`;
@@ -103,7 +103,7 @@ it('D2, D8: hold for the API without GraphQL, and against a user who asks to be 
   expect(await statuses(admin)).toEqual(new Set([200]));
 });
 
-it('D2, D8: the commands of an open server keep imported values, and reach private collections', async () => {
+it('the commands of an open server keep imported values, and reach private collections', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-open-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const [COLLECTIONS, file] = [join(folder, 'collections.ts'), join(folder, 'secrets.jsonl')];

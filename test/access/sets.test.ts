@@ -61,7 +61,7 @@ function additionsAfter(start: readonly string[], made: readonly Step[]): Readon
   return additions;
 }
 
-it('D20: after a merge, a set has the members of which no discard saw the addition', async () => {
+it('after a merge, a set has the members of which no discard saw the addition', async () => {
   const histories = await fc.sample(fc.record({ start: fc.option(members), atA: steps, atB: steps }), {
     numRuns: scaled(40),
   });
@@ -97,7 +97,7 @@ it('D20: after a merge, a set has the members of which no discard saw the additi
   }
 });
 
-it('D26: a set of references shows only the documents that the reader sees', async () => {
+it('a set of references shows only the documents that the reader sees', async () => {
   await write(a, 'upsertIssue(issue: { _id: "w", team: "t", watchers: ["cy", "bob"] }) { issue { _id } }', ann);
   expect(await read(a, '{ issue(id: "w") { watchersIds watchers { _id } } }', ann)).toEqual({
     issue: { watchersIds: ['bob', 'cy'], watchers: [{ _id: 'bob' }] },
@@ -158,7 +158,7 @@ it('only lets users add and discard themselves, and any member of a set that the
   expect(await refusals('upsertPost(post: { _id: "p", likes: ["ann"] }) { post { _id } }', ann)).toEqual(['FORBIDDEN']);
 });
 
-it('D25: the rules judge the members that an upsert leaves out', async () => {
+it('the rules judge the members that an upsert leaves out', async () => {
   await write(a, 'upsertIssue(issue: { _id: "u", team: "t", audited: ["x", "y"] }) { issue { _id } }');
   expect(await refusals('upsertIssue(issue: { _id: "u", audited: ["x"] }) { issue { _id } }', ann)).toEqual([
     'FORBIDDEN',
@@ -168,7 +168,7 @@ it('D25: the rules judge the members that an upsert leaves out', async () => {
   ]);
 });
 
-it('D22: a remnant that has lost a member does not pass a rule that excludes the member', async () => {
+it('a remnant that has lost a member does not pass a rule that excludes the member', async () => {
   await write(a, 'upsertPost(post: { _id: "r", blocked: ["ann"] }) { post { _id } }');
   await site.apart(async () => {
     await write(a, 'removePost(id: "r") { ids }');

@@ -29,35 +29,32 @@ beforeEach(async () => {
 afterEach(() => api[Symbol.asyncDispose]());
 
 describe('changes', () => {
-  it.each(['issues', 'comments'])(
-    'L54, Q41: of %s cost what the member sees, and what changed of that',
-    async (name) => {
-      // A reader of everything has the order of touches built now; for a member, that happens some time later.
-      atOnce(api.replica.changes({ collection: name, filter: undefined, first: 1, after: undefined }));
-      const copy = new SyncedCopy(rights, name);
-      const sync = async (first: number, most: number) => {
-        const got = await copy.sync(api.replica, first);
-        expect(copy.reads).toBeLessThanOrEqual(most);
-        return got;
-      };
-      expect(await sync(5, 500)).toEqual({ documents: 40, removed: 0 });
-      expect(await sync(5, 0)).toEqual({ documents: 0, removed: 0 });
+  it.each(['issues', 'comments'])('of %s cost what the member sees, and what changed of that', async (name) => {
+    // A reader of everything has the order of touches built now; for a member, that happens some time later.
+    atOnce(api.replica.changes({ collection: name, filter: undefined, first: 1, after: undefined }));
+    const copy = new SyncedCopy(rights, name);
+    const sync = async (first: number, most: number) => {
+      const got = await copy.sync(api.replica, first);
+      expect(copy.reads).toBeLessThanOrEqual(most);
+      return got;
+    };
+    expect(await sync(5, 500)).toEqual({ documents: 40, removed: 0 });
+    expect(await sync(5, 0)).toEqual({ documents: 0, removed: 0 });
 
-      await write(
-        put('workspaces', 'small', { name: 'renamed' }),
-        put('memberships', 'ann in small', { role: 'editor' }),
-      );
-      expect(await sync(5, 10)).toEqual({ documents: 0, removed: 0 });
-      await write(put('issues', 'small 0', { rank: -1 }));
-      expect(await sync(5, 15)).toEqual({ documents: name === 'issues' ? 1 : 0, removed: 0 });
+    await write(
+      put('workspaces', 'small', { name: 'renamed' }),
+      put('memberships', 'ann in small', { role: 'editor' }),
+    );
+    expect(await sync(5, 10)).toEqual({ documents: 0, removed: 0 });
+    await write(put('issues', 'small 0', { rank: -1 }));
+    expect(await sync(5, 15)).toEqual({ documents: name === 'issues' ? 1 : 0, removed: 0 });
 
-      await write(joins('next'), leaves('small'));
-      expect(await sync(5, 900)).toEqual({ documents: 20, removed: 40 });
-      expect(copy.beginnings).toBe(1);
-    },
-  );
+    await write(joins('next'), leaves('small'));
+    expect(await sync(5, 900)).toEqual({ documents: 20, removed: 40 });
+    expect(copy.beginnings).toBe(1);
+  });
 
-  it.each(['issues', 'comments'])('L69: of %s lead to a right copy if access changes within a page', async (name) => {
+  it.each(['issues', 'comments'])('of %s lead to a right copy if access changes within a page', async (name) => {
     await write(joins('large'));
     const copy = new SyncedCopy(rights, name);
     const writes = [
@@ -82,7 +79,7 @@ describe('changes', () => {
     expect(copy.beginnings).toBe(1);
   });
 
-  it('Q43: begin anew once if a membership is evicted, and go on from there', async () => {
+  it('begin anew once if a membership is evicted, and go on from there', async () => {
     const copy = new SyncedCopy(rights, 'issues');
     await write(joins('next'));
     await copy.sync(api.replica, 7);
@@ -96,7 +93,7 @@ describe('changes', () => {
     expect(copy.beginnings).toBe(2);
   });
 
-  it('L54: with a filter cost what matches, for a reader of everything too', async () => {
+  it('with a filter cost what matches, for a reader of everything too', async () => {
     const copy = new SyncedCopy(rightsByRules(definitions)(operator), 'issues', eq('workspace', 'next'));
     expect(await copy.sync(api.replica, 5)).toEqual({ documents: 20, removed: 0 });
     expect(copy.reads).toBeLessThan(200);
@@ -108,7 +105,7 @@ describe('a live query', () => {
     ['the comments of one issue', eq('issue', 'large 7')],
     ['one comment', eq('_id', 'on large 7')],
     ['a few comments', eq('rank', 77)],
-  ])('Q44: of %s does not list the issues that the member sees', async (_, filter) => {
+  ])('of %s does not list the issues that the member sees', async (_, filter) => {
     await write(joins('large'));
     const live = new LiveCopy(rights, { collection: 'comments', filter });
 
@@ -123,7 +120,7 @@ describe('a live query', () => {
     live.disconnect();
   });
 
-  it('L71: of a board reads only its window when the member joins the workspace', async () => {
+  it('of a board reads only its window when the member joins the workspace', async () => {
     const order = [{ path: ['rank'], direction: 'ASC' }] as const;
     const live = new LiveCopy(rights, { collection: 'issues', filter: eq('workspace', 'large'), order, first: 5 });
     live.connect(api.replica);
@@ -135,7 +132,7 @@ describe('a live query', () => {
     live.disconnect();
   });
 
-  it('L5, Q44: tells an issue that moves to another workspace of the member from one that gets out of sight', async () => {
+  it('tells an issue that moves to another workspace of the member from one that gets out of sight', async () => {
     await write(joins('next'));
     const live = new LiveCopy(rights, { collection: 'issues', filter: eq('workspace', 'small') });
     live.connect(api.replica);
@@ -150,7 +147,7 @@ describe('a live query', () => {
     live.disconnect();
   });
 
-  it('Q47: with comment counts does nothing for the writes of other tenants', async () => {
+  it('with comment counts does nothing for the writes of other tenants', async () => {
     const board = 'issues(where: { workspaceId: { eq: "small" } }, orderBy: { rank: ASC }, first: 5)';
     await using watched = await api
       .as(person('ann'))

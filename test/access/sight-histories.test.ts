@@ -48,7 +48,9 @@ interface World {
   readonly others: readonly Write[];
 }
 
-/** Checks each client after each step. @returns what they were told, and the ids and budgets that the reader ever saw */
+/**
+ * Checks each client after each step. @returns what they were told, and the ids and budgets that the reader ever saw
+ */
 async function play(name: RuleName, hasMasks: boolean, steps: readonly Step[], world: World) {
   const definitions = trackerWith(name, hasMasks);
   const rights = rightsIn(definitions);
@@ -110,7 +112,7 @@ const anotherTenant = [
 ];
 
 describe('a reader under a rule that follows references', () => {
-  it('A18, A19, Q40, Q41, Q42, Q44, Q45, Q46: has right copies, never begins anew, and cannot tell apart two worlds', async () => {
+  it('has right copies, never begins anew, and cannot tell apart two worlds', async () => {
     const steps = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
     const property = fc.property(ruleName, hasMasks, steps, async (name, masks, history) => {
       const { seen, told } = await play(name, masks, history, { instead: (write) => [write], others: anotherTenant });
@@ -127,7 +129,7 @@ describe('a reader under a rule that follows references', () => {
     await fc.assert(property, { numRuns: scaled(10) });
   });
 
-  it('L73, Q47: sees in selections and aggregates what a query shows, after each transaction', async () => {
+  it('sees in selections and aggregates what a query shows, after each transaction', async () => {
     const fields = [
       'workspaces { nodes { _id issues(first: 1) { totalCount nodes { _id comments { totalCount } } } } }',
       'pins { nodes { comment { rank issue { _id } } } }',

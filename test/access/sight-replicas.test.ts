@@ -20,7 +20,7 @@ async function merged(...both: readonly OpenReplica[]): Promise<void> {
   for (const one of both) for (const other of both) await one.replica.waitFor(other.replica.token, 10_000);
 }
 
-it('Q42, Q45: a reader goes on with its token at the other replica, also after that has restarted', async () => {
+it('a reader goes on with its token at the other replica, also after that has restarted', async () => {
   await using redis = await startRedis();
   await using folders = await twoFolders();
   await using a = await openOnRedis({ url: redis.url, name: 'a', path: folders.a });
@@ -57,7 +57,7 @@ it('Q42, Q45: a reader goes on with its token at the other replica, also after t
   }
 });
 
-it('Q43, R1, R2: a reader has right copies while its replica is cut off, and after the merge', async () => {
+it('R1, R2: a reader has right copies while its replica is cut off, and after the merge', async () => {
   await using redis = await startRedis();
   await using proxy = await startProxy(redis);
   await using folders = await twoFolders();

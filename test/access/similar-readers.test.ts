@@ -21,7 +21,7 @@ const definitions = checkDefinitions({
   projects: collection('Project', { owner: string() }),
 });
 
-it('L71: a user who gains a project reads its notes, and not those of another user', () => {
+it('a user who gains a project reads its notes, and not those of another user', () => {
   const site = new Site();
   const replica = new SiteReplica(site, 'a.aaaaaaaa', { indexes: definitions.indexes });
   const { state } = replica;

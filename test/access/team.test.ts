@@ -114,7 +114,7 @@ describe('in a team', () => {
     await does('ann', edits('left 1', 'set: { title: "edited" }'));
   });
 
-  it('A19: the copy of an adapter gains and loses a field with the role, and its edits leave the field alone', async () => {
+  it('the copy of an adapter gains and loses a field with the role, and its edits leave the field alone', async () => {
     await team('synced');
     const post = async (path: string, body: object) => {
       const headers = { ...(await headersOf('bob')), 'content-type': 'application/json' };
@@ -157,7 +157,7 @@ describe('a refusal', () => {
     return { message: error?.message, told: error?.extensions.refusal, audited: JSON.parse(line).refusal };
   }
 
-  it('A21: tells a wrong author from a field outside `only`, and names no value', async () => {
+  it('tells a wrong author from a field outside `only`, and names no value', async () => {
     const { message, told, audited } = await refusalOf('bob', edits('acme 1', 'set: { title: "mine" }'));
 
     expect(message).toBe(
@@ -172,7 +172,7 @@ describe('a refusal', () => {
     expect(ofMember.audited.rules).toEqual([byAuthor, { ...only, fields: ['watchers'] }]);
   });
 
-  it('A21: names the condition behind a reference only in the audit log', async () => {
+  it('names the condition behind a reference only in the audit log', async () => {
     const { told, audited } = await refusalOf('bob', 'removeIssue(id: "acme 2") { __typename }');
 
     const [user, role] = ['workspace.memberships.user', 'workspace.memberships.role'];
@@ -185,7 +185,7 @@ describe('a refusal', () => {
     expect(audited.rules[1].needs).toBe(ownership);
   });
 
-  it('A21: does not tell the client whether a hidden document exists', async () => {
+  it('does not tell the client whether a hidden document exists', async () => {
     const create = (workspace: string) =>
       refusalOf('cy', `upsertIssues(documents: [{ _id: "i", workspace: "${workspace}" }]) { __typename }`);
     const [hidden, missing] = [await create('acme'), await create('nowhere')];

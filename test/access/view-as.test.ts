@@ -66,7 +66,7 @@ describe('viewAs', () => {
   ];
 
   it.each([{ sub: 'ann' }, { sub: 'bob' }, { sub: 'cy', roles: ['moderator'] }, { roles: ['moderator'] }, 'anonymous'])(
-    'A25: answers as for the token of %j',
+    'answers as for the token of %j',
     async (viewAs) => {
       const headers = typeof viewAs === 'string' ? {} : bearer(await tokenOf(viewAs));
       for (const query of queries) {
@@ -77,7 +77,7 @@ describe('viewAs', () => {
     },
   );
 
-  it('A25: gets the live events of the user, as a role and a membership change at the other replica', async () => {
+  it('gets the live events of the user, as a role and a membership change at the other replica', async () => {
     await team('live');
     const query = `subscription { issues(where: { workspaceId: { eq: "live" } }) {
       inserted { node { title budget } } updated { node { title budget } } removed { reason } token } }`;
@@ -136,7 +136,7 @@ describe('viewAs', () => {
     expect(removal).toEqual({ ...common, action: 'mutation', viewAs: { subject: 'ann' }, dryRun: true, documents });
   });
 
-  it('A25: needs no key and no trusted document, and spends nothing of the budget of the user', async () => {
+  it('needs no key and no trusted document, and spends nothing of the budget of the user', async () => {
     const key = await signer('one', 'ES256');
     const [keys, manifest] = [join(folder, 'keys.json'), join(folder, 'trusted.json')];
     const query = '{ viewer { subject roles } issue(id: "acme 1") { title budget } }';
@@ -193,7 +193,7 @@ describe('extensions.access', () => {
   const member = "one of workspace.memberships with user = claim('sub')";
   const noOwner = `fails on workspace.memberships.role (it needs ${member} and role = 'OWNER')`;
 
-  it('A26: says why a user sees a document or a field, or does not', async () => {
+  it('says why a user sees a document or a field, or does not', async () => {
     const needs = `fails on workspace.memberships.user (it needs ${member})`;
     const failure = { failed: 'filter', fields: ['workspace.memberships.user'], needs: member };
     expect(await decisionsOf({ sub: 'cy' }, read('acme 1'))).toEqual([
@@ -236,7 +236,7 @@ describe('extensions.access', () => {
     ['ann', 'updateWorkspace(id: "acme", set: { name: "x" })', 'no rule allows it: access.update is for the admin'],
     ['bob', 'upsertIssue(issue: { _id: "new", workspace: "acme" })', 'may create issues/new: access.create allows it'],
     ['bob', 'upsertIssue(issue: { _id: "new", workspace: "none" })', '(it needs an existing workspace)'],
-  ])('A26: names the rule for %s: %s, and the errors stay those of the user', async (sub, field, reason) => {
+  ])('names the rule for %s: %s, and the errors stay those of the user', async (sub, field, reason) => {
     const mutation = `mutation { ${field} { __typename } }`;
     expect(await reasonsOf({ sub }, mutation)).toContainEqual(expect.stringContaining(reason));
 

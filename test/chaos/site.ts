@@ -263,7 +263,7 @@ export class Site implements AsyncDisposable {
     return { log, generation, entries: log === null ? 0 : await client.xlen(`{tideline}:log:${log}`) };
   }
 
-  /** N1, N3. Whether the bucket has a copy of the manifest in Redis, and Redis has no chunk. */
+  /** N3. Whether the bucket has a copy of the manifest in Redis, and Redis has no chunk. */
   async isAllInBucket(): Promise<boolean> {
     const { generation } = await this.stored();
     const keys = (await this.bucket?.keys()) ?? [];

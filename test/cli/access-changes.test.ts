@@ -93,7 +93,7 @@ it.each([
   ],
   ["t.role('clerk')", "t.role('clerk'), keepHours: 1000", ['sinks.log keeps its events longer.']],
   ["role: 'mailer',", '', ['sinks.hook sends what the admin sees.']],
-])('A43: names the change from %s to %s, and exits with 0', async (from, to, lines) => {
+])('names the change from %s to %s, and exits with 0', async (from, to, lines) => {
   const { code, stdout } = await check([clinic], clinic.replace(from, to));
 
   expect(widerIn(stdout)).toEqual(lines);
@@ -101,21 +101,21 @@ it.each([
   expect(code).toBe(0);
 });
 
-it('A43: names the collections whose history users get', async () => {
+it('names the collections whose history users get', async () => {
   const { stdout } = await check([clinic.replace('history: { days: 30 },', '')], clinic);
 
   expect(widerIn(stdout)).toContain('wards gets a history, which all its readers see.');
   expect(stdout).not.toContain('posts');
 });
 
-it('A43: names the collections whose history gets longer', async () => {
+it('names the collections whose history gets longer', async () => {
   const { stdout } = await check([clinic], clinic.replace('days: 30', 'days: 90'));
 
   expect(widerIn(stdout)).toContain('wards shows its versions for 90 days instead of 30.');
   expect(stdout).not.toContain('posts');
 });
 
-it('A43: names a default that rules begin to read in older documents', async () => {
+it('names a default that rules begin to read in older documents', async () => {
   const withDefault = clinic.replace('write:', "required: true, default: 'nurse', write:");
 
   const { stdout } = await check([withDefault.replace('generic: false', 'nonNull: false')], withDefault);
@@ -123,13 +123,13 @@ it('A43: names a default that rules begin to read in older documents', async () 
   expect(widerIn(stdout)).toEqual([`posts.job ${decides} documents that lack it read its default.`]);
 });
 
-it('A43: names a retired field that is defined again', async () => {
+it('names a retired field that is defined again', async () => {
   const { stdout } = await check([clinic, withoutPay], clinic.replace(/pay: .*/, 'pay: t.string(),'));
 
   expect(widerIn(stdout)).toEqual(['charts.pay once had a read rule, and its stored values show again.']);
 });
 
-it('A43: fails if a collection falls to the wider rules of otherCollections', async () => {
+it('fails if a collection falls to the wider rules of otherCollections', async () => {
   const { code, stdout } = await check([clinic], clinic.replace(/codes: .*/, ''));
 
   expect(stdout).toContain('Leak: guarded data would show\n  codes loses its own rules');
@@ -148,6 +148,6 @@ it.each([
     clinic.replace('news:', "tips: t.collection('Tip', { a: t.int() }, { access: { read: t.anyone } }), news:"),
     0,
   ],
-])('A43: --fail-on-wider-access judges %s', async (_, next, code) => {
+])('--fail-on-wider-access judges %s', async (_, next, code) => {
   expect(await check([clinic], next, '--fail-on-wider-access')).toMatchObject({ code, stderr: '' });
 });

@@ -180,7 +180,7 @@ it('Doctor judges clocks, memory, failed writes and slow flushes', () => {
   expect(kindOf({ appendfsync: 'always', 'no-appendfsync-on-rewrite': 'yes' })).toEqual(['fault']);
 });
 
-it('X29: Doctor names a size of stream nodes that keeps erased values', async () => {
+it('Doctor names a size of stream nodes that keeps erased values', async () => {
   await using redis = await startRedis({ settings: { 'stream-node-max-bytes': '0' } });
   await using server = await openServer({ REDIS_URL: redis.url });
   const { output } = await runDoctor({ REDIS_URL: redis.url }, server.url);
@@ -203,7 +203,7 @@ const faultsAt = async (environment: Environment, definitions: Definitions) =>
     .flatMap(({ kind, text }) => (kind === 'fault' ? text : []))
     .join('\n');
 
-it('S32: Doctor asks only for the settings of the webhooks that run at its site', async () => {
+it('Doctor asks only for the settings of the webhooks that run at its site', async () => {
   const sinks = {
     crm: webhook({ collections: ['notes'], urlFrom: 'CRM_URL', secretFrom: 'CRM_SECRET' }),
     printer: webhook({

@@ -34,7 +34,7 @@ const ids = fc.array(fc.option(fc.constantFrom('a', 'ab', 'b', 'c\n"', 'é', '\u
   size: 'max',
 });
 
-it('Q81: sorts by _id and then by line, however few documents fit into memory', async () => {
+it('sorts by _id and then by line, however few documents fit into memory', async () => {
   await fc.assert(
     fc.property(ids, fc.constantFrom(1_000, 5_000, 1e6), async (all, runBytes) => {
       const documents = all.map(
@@ -56,7 +56,7 @@ const littleMemory = 1_000;
 it.each([
   ['a temporary folder', '.'],
   ['no temporary folder', 'missing'],
-])('Q82: continues after any batch with all that is left, and adds no document twice, with %s', async (_, name) => {
+])('continues after any batch with all that is left, and adds no document twice, with %s', async (_, name) => {
   vi.stubEnv('TMPDIR', join(folder, name));
   onTestFinished(() => void vi.unstubAllEnvs());
   const warnings: string[] = [];
@@ -102,7 +102,7 @@ it.each([
   expect(warnings.some((line) => /cannot be sorted in .*missing.*: set TMPDIR/.test(line))).toBe(name === 'missing');
 });
 
-it('Q81: writes a large file in the order of ids unless it must keep its own, and reports by its lines', async () => {
+it('writes a large file in the order of ids unless it must keep its own, and reports by its lines', async () => {
   const path = join(folder, 'large.ndjson');
   const lines = ['{"_id":"c","n":1,"m":1}', '{"_id":"b","__proto__":1}', '{"_id":"a"}', '{"_id":"c","n":2}', '[]'];
   await writeFile(path, `${lines.join('\n')}\n${' '.repeat(commandLimits.importSortedBytes)}`);

@@ -215,7 +215,7 @@ it('Doctor finds a bucket that is away, and a snapshot that has lacked writes fo
   expect(await kindAfter(0, 'UNCHANGED')).toBe('fault');
 });
 
-it('N3, S23: a hub and a spoke that are both recovered link again, and count each write once', async () => {
+it('N3: a hub and a spoke that are both recovered link again, and count each write once', async () => {
   const siteOf = (name: string) => ({ environment: { ...settingsOf(name), ...secrets }, system: { timing } });
   const sell = 'mutation { updateOrder(id: "tea", increment: { quantity: 1 }) { __typename } }';
   const ada = await asUser('ada');

@@ -66,11 +66,11 @@ it.each([
   ],
   ['another claim', "claim('store')", "claim('shop')", 1, /spokes.shop needs the claim shop.*Wider access/s],
   ['a renamed kind', 'region:', 'area:', 1, /spokes.region is not defined any more.*spokes.area is new/s],
-])('S54: check judges %s', async (_, from, to, code, said) => {
+])('check judges %s', async (_, from, to, code, said) => {
   expect(await check(from, to)).toEqual({ code, stdout: expect.stringMatching(said), stderr: '' });
 });
 
-it('S54: check at a spoke says that the hub comes first', async () => {
+it('check at a spoke says that the hub comes first', async () => {
   await using spoke = await hub.openSpoke('store-7');
 
   expect((await check('shop: {', 'shop: { notes: { write: true },', spoke)).stdout).toMatch(
@@ -78,7 +78,7 @@ it('S54: check at a spoke says that the hub comes first', async () => {
   );
 });
 
-it('S54: only the admin reads the scopes', async () => {
+it('only the admin reads the scopes', async () => {
   const { errors } = await hub.ask('{ replica { sharedCollections { kind } } }');
 
   expect(errors).toMatchObject([{ extensions: { code: expect.stringMatching(/FORBIDDEN|UNAUTHENTICATED/) } }]);

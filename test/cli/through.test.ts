@@ -17,7 +17,7 @@ const sourceWith = (rule: string) => `import * as t from 'tideline';
     resolvers: { Mutation: { vote: (_, __, { upsert }) => upsert('votes', {})._id } },
   });`;
 
-it('A54: doctor asks for through, check plans its deploy, and all three notice a misspelt name', async () => {
+it('doctor asks for through, check plans its deploy, and all three notice a misspelt name', async () => {
   await using folder = await temporaryFolder();
   onTestFinished(() => void vi.unstubAllEnvs());
   const keys = { ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret, DATA_DIR: join(folder.path, 'data') };

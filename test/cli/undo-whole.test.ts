@@ -7,7 +7,7 @@ import { runCommand } from './start-script.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
-it('H44: with --whole, leaves a transaction of which a part would be skipped, and undoes the others', async () => {
+it('with --whole, leaves a transaction of which a part would be skipped, and undoes the others', async () => {
   vi.stubEnv('ADMIN_SECRET', adminSecret);
   const { site, ann, bob, read } = await openClinic();
   const { url } = site.at(0);

@@ -148,7 +148,7 @@ describe('a client that is cut off while others write', () => {
     await keeper.dispose();
   });
 
-  it('L37: gets the whole result from a replica that started meanwhile, and continues', async () => {
+  it('gets the whole result from a replica that started meanwhile, and continues', async () => {
     await using first = await openServer();
     let url = first.socketUrl;
     const keeper = new Keeper(() => url, 'cars');

@@ -33,7 +33,7 @@ async function next(results: AsyncIterator<unknown>): Promise<unknown> {
 }
 
 describe('a client over server-sent events', () => {
-  it('L42: queries, mutates and subscribes', async () => {
+  it('queries, mutates and subscribes', async () => {
     const client = connect();
     const write = 'mutation { upsert(collection: "one", document: { _id: "a" }) { document { _id } } }';
     expect(await next(client.iterate({ query: write }))).toMatchObject({
@@ -50,7 +50,7 @@ describe('a client over server-sent events', () => {
     client.dispose();
   });
 
-  it('L42: resumes from its last token, and then shares all events with equal subscriptions', async () => {
+  it('resumes from its last token, and then shares all events with equal subscriptions', async () => {
     const query = `subscription ($after: CausalToken) {
       documents(collection: "back", after: $after) { initial inserted { node { _id } } token }
     }`;

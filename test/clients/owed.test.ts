@@ -38,7 +38,7 @@ const operation = (query: string, id: string) =>
   clientFrame(JSON.stringify({ id, type: 'subscribe', payload: { query } }));
 const invalid = Array.from({ length: 5 }, (_, index) => `field${index}`).join(' ');
 
-describe('L43: a client that never reads', () => {
+describe('a client that never reads', () => {
   it.each([
     ['pings as long as they may be', often(ping(socketLimits.plainMessageCharacters - 100))],
     ['small pings', often(ping(10))],

@@ -53,7 +53,7 @@ const write = (n: number) =>
   );
 
 describe('a client that stops reading', () => {
-  it('L33, L35: gets the newest result when it reads again, at one version for all its subscriptions; others miss nothing', async () => {
+  it('L33: gets the newest result when it reads again, at one version for all its subscriptions; others miss nothing', async () => {
     const slow = await subscribe();
     const other = await subscribe();
     slow.socket.pause();

@@ -89,7 +89,7 @@ it('index: true indexes the members of a list, and the keys of a mapOf', () => {
   ]);
 });
 
-describe('Q12: a reference has an index of its own', () => {
+describe('a reference has an index of its own', () => {
   type Indexes = readonly (readonly ('shop' | 'title' | 'prices')[])[];
   const hasOwn = (shop: typeof fields.shop, indexes: Indexes = [], access = {}) => {
     const orders = collection('Order', { ...fields, shop }, { indexes, access });

@@ -106,7 +106,7 @@ describe('the start refuses', () => {
   });
 });
 
-it('S17: warns of a rule that reads a collection which a spoke does not get', () => {
+it('warns of a rule that reads a collection which a spoke does not get', () => {
   const collections = {
     projects: collection('Project', { members: mapOf(boolean()) }),
     tasks: collection(

@@ -65,11 +65,11 @@ it.each([
   ['one of two conditions', signedIn(or(mine, open)), undefined],
   ['one of two rules', [anyone(open), signedIn(mine)], undefined],
   ['no condition', signedIn, undefined],
-])('Q63: the tenant is the field that all conditions of the read rule fix: %s', (_, read, tenant) => {
+])('the tenant is the field that all conditions of the read rule fix: %s', (_, read, tenant) => {
   expect(textIndex({ search: ['title'], access: { read } }).fields).toMatchObject([{ tenant }]);
 });
 
-it('Q65: the name of the index has the versions of ICU and Unicode', () => {
+it('the name of the index has the versions of ICU and Unicode', () => {
   const { text } = textIndex({ search: ['title'] });
 
   expect(text).toContain(`ICU ${process.versions.icu}, Unicode ${process.versions.unicode}`);

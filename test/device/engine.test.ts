@@ -166,7 +166,7 @@ describe('a replay', () => {
     expect(dataOf(engine, '{ job(id: "a") { hours } }')).toEqual({ job: { hours: 1 } });
   });
 
-  it('V12: runs only the operations that are new, or read something else now', () => {
+  it('runs only the operations that are new, or read something else now', () => {
     const annotate = vi.fn<NonNullable<OptimisticFunctions[string]>>((args, { update }) =>
       update('jobs', String(args.job), { increment: { hours: 1 } }),
     );
@@ -186,7 +186,7 @@ describe('a replay', () => {
   });
 });
 
-it('V12: shows what a restarted engine does, however operations join, leave and change places', () => {
+it('shows what a restarted engine does, however operations join, leave and change places', () => {
   const [engine, random, ids] = [new Engine(manifest).extend(engineExtension), new Random(seed), [...'abcdefgh']];
   const [scopes, rows] = [[{ collection: 'jobs' }], new Map<string, RowUpdate>()];
   const query = operation('{ jobs(where: { rank: { in: [0, 1] } }) { nodes { _id rank hours } } }');
@@ -257,7 +257,7 @@ describe('a watch', () => {
     expect(events.slice(1)).toEqual([{ changed: [{ count: 2 }], removed: [{ key: { team: 'blue' } }] }]);
   });
 
-  it('V13: keeps the first page of thousands of rows while its top rows leave', () => {
+  it('keeps the first page of thousands of rows while its top rows leave', () => {
     const [engine, random] = [new Engine(manifest).extend(engineExtension), new Random(seed)];
     const all = Array.from({ length: 3_000 }, (_, place) => ({ _id: `j${place}`, rank: random.below(1e6) }));
     let shown: unknown;

@@ -48,7 +48,7 @@ function inWorlds({ share, hasWindows = false }: Series, play: (scene: Scene) =>
 const about = ({ text, variables }: TestOperation, { scopes }: Device) =>
   `${text} ${JSON.stringify({ variables, scopes })}`;
 
-/** V17. A short page begins as the server's does, and is right that more follows. */
+/** A short page begins as the server's does, and is right that more follows. */
 function expectShortPage(short: unknown, whole: unknown, { variables }: TestOperation): void {
   const [own, theirs] = [Object(short).tasks, Object(whole).tasks];
   const outward = variables.last ? 'hasPreviousPage' : 'hasNextPage';
@@ -66,7 +66,7 @@ async function compare(query: TestOperation, { site, device }: Scene): Promise<L
   return answer;
 }
 
-describe('V10: answers a query as the server does, or not at all', () => {
+describe('answers a query as the server does, or not at all', () => {
   inWorlds({ share: 0.4 }, async function* (scene) {
     for (let count = 0; count < 40; count++) {
       const query = scene.world.query();
@@ -78,7 +78,7 @@ describe('V10: answers a query as the server does, or not at all', () => {
   });
 });
 
-describe('V10: answers a mutation as the server does, and shows what the server then has', () => {
+describe('answers a mutation as the server does, and shows what the server then has', () => {
   inWorlds({ share: 0.3 }, async function* ({ world, site, device }) {
     for (let count = 0; count < 20; count++) {
       const mutation = world.mutation();
@@ -109,7 +109,7 @@ describe('V10: answers a mutation as the server does, and shows what the server 
   });
 });
 
-describe('V17: answers a page within a window as the server does once it has the outbox, or not at all', () => {
+describe('answers a page within a window as the server does once it has the outbox, or not at all', () => {
   inWorlds({ share: 0.3, hasWindows: true }, async function* ({ random, world, site, device }) {
     for (let count = 0; count < 6; count++) {
       world.chooseScopes();
@@ -141,7 +141,7 @@ describe('V17: answers a page within a window as the server does once it has the
   });
 });
 
-describe('V10: begins a subscription with the event that the server sends', () => {
+describe('begins a subscription with the event that the server sends', () => {
   inWorlds({ share: 0.4 }, async function* ({ world, site, device }) {
     for (let count = 0; count < 12; count++) {
       const subscription = world.subscription();
@@ -183,7 +183,7 @@ const withoutEdits = (answer: unknown): unknown =>
     /^(initial|inserted|updated|removed|moved|changed)$/.test(key) ? undefined : value,
   );
 
-describe('V12, V13: keeps each watch equal to the answer of a restarted engine, whatever happens to rows and outbox', () => {
+describe('keeps each watch equal to the answer of a restarted engine, whatever happens to rows and outbox', () => {
   inWorlds({ share: 0.3 }, async function* ({ random, world, site, device }) {
     const watches = Array.from({ length: 12 }, (_, place) => {
       const [request, answers] = [place % 3 ? world.query() : world.subscription(), [] as LocalAnswer[]];

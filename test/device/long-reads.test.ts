@@ -56,7 +56,7 @@ async function expectAsServer(engine: Engine, request: TestOperation): Promise<v
   expect(resultOf(engine.query(request)), JSON.stringify(request.variables)).toEqual(expected);
 }
 
-it('V56, V57: gives the matches, ranks and cursors of the server, while rows change', async () => {
+it('gives the matches, ranks and cursors of the server, while rows change', async () => {
   const random = new Random(seed);
   const notes = notesOf(random, 1_500);
   const engine = engineWith(notes);
@@ -84,7 +84,7 @@ it('V56, V57: gives the matches, ranks and cursors of the server, while rows cha
   for (const search of searches) await expectAsServer(engine, operation(page, { search, first: 20 }));
 });
 
-it('V56: indexes no text before the first search, and each text once', () => {
+it('indexes no text before the first search, and each text once', () => {
   const add = vi.spyOn(WordIndex.prototype, 'add');
   onTestFinished(() => add.mockRestore());
   const random = new Random(seed);
@@ -100,7 +100,7 @@ it('V56: indexes no text before the first search, and each text once', () => {
   expect(add).toHaveBeenCalledTimes(800);
 });
 
-it('V57: walks through all pages in a few scans, and needs none for the second page', () => {
+it('walks through all pages in a few scans, and needs none for the second page', () => {
   const scan = vi.spyOn(Run.prototype, 'filled');
   onTestFinished(() => scan.mockRestore());
   const engine = engineWith(notesOf(new Random(seed), 5_000));
@@ -115,7 +115,7 @@ it('V57: walks through all pages in a few scans, and needs none for the second p
   expect([scansByPage[1], scansByPage[99]]).toEqual([1, 4]);
 });
 
-it('V55: answers each watch from one version, whatever changes between the steps of its scans', () => {
+it('answers each watch from one version, whatever changes between the steps of its scans', () => {
   const random = new Random(seed);
   const notes = new Map(notesOf(random, 6_000).map((note) => [note._id, note]));
   const engine = engineWith(notes.values());
@@ -151,7 +151,7 @@ it('V55: answers each watch from one version, whatever changes between the steps
   expect(answers).toEqual(requests.map((request) => fresh.query(request)));
 });
 
-it('V58: continues a subscription in the next engine, which has scanned before', () => {
+it('continues a subscription in the next engine, which has scanned before', () => {
   const notes = notesOf(new Random(seed), 500);
   const former = engineWith(notes);
   const next = engineWith(notes.slice(1));

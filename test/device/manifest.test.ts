@@ -3,7 +3,7 @@ import { person } from '../access/rights.ts';
 import { ann, manifestFor } from './device.ts';
 import { jobs } from './jobs.ts';
 
-it('V14: tells nothing of rules, closed collections, unused claims, or the defaults and checks of guarded fields', () => {
+it('tells nothing of rules, closed collections, unused claims, or the defaults and checks of guarded fields', () => {
   const principal = { ...ann, claims: { sub: 'ann', other: 'classified-claim' } };
 
   const { manifest } = manifestFor(jobs, ['annotate', 'upsert'], principal, ['classifiedKeys']);

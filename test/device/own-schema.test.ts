@@ -64,7 +64,7 @@ async function openTodos(world: World, options: Partial<ClientOptions>) {
   return { server, phone, client: phone.openTab(options).client };
 }
 
-it('V81: an app keeps its own Node, node, viewer, PageInfo and ids, also offline', async () => {
+it('an app keeps its own Node, node, viewer, PageInfo and ids, also offline', async () => {
   await using world = await World.open();
   const { server, phone, client } = await openTodos(world, { resolvers, sync: [{ collection: 'todos' }] });
   const text =
@@ -85,7 +85,7 @@ it('V81: an app keeps its own Node, node, viewer, PageInfo and ids, also offline
 it.each([
   ['under its derived name', 'shown: derivedTitle'],
   ['through an interface', '... on Colored { shown: color }'],
-])("V81: the server's subscription follows a referenced field %s", async (_, selection) => {
+])("the server's subscription follows a referenced field %s", async (_, selection) => {
   await using world = await World.open();
   const { server, client } = await openTodos(world, {});
   const events: unknown[] = [];
@@ -98,7 +98,7 @@ it.each([
   expect(events.at(-1)).toEqual({ todos: { nodes: [{ list: { shown: 'red' } }] } });
 });
 
-it('V79: a device does not pass by the guard of a Pothos plugin', () => {
+it('a device does not pass by the guard of a Pothos plugin', () => {
   class Guard<Types extends SchemaTypes> extends BasePlugin<Types> {
     override wrapResolve(): GraphQLFieldResolver<unknown, unknown> {
       return () => new GraphQLError('no');

@@ -103,7 +103,7 @@ describe('the work', () => {
     });
   const byOwner = operation('{ people { nodes { name cards(first: 2) { nodes { title } } } } }');
 
-  it('V217, V218: of a new title is one run of the mutation, and no page', () => {
+  it('of a new title is one run of the mutation, and no page', () => {
     const engine = board();
     const watches = range(20).map((place) => open(engine, list(30 + place)));
     const pages = vi.spyOn(LocalReader.prototype, 'page');
@@ -121,7 +121,7 @@ describe('the work', () => {
     }
   });
 
-  it('V217: of a change within one document is that of its own pages', () => {
+  it('of a change within one document is that of its own pages', () => {
     const engine = board();
     const { answers } = open(engine, byOwner);
     const pages = vi.spyOn(LocalReader.prototype, 'page');
@@ -133,7 +133,7 @@ describe('the work', () => {
     expect(answers.at(-1)).toEqual(engine.query(byOwner));
   });
 
-  it('V215, V216: of a return is none, although other screens have loaded their scopes and many rows', () => {
+  it('of a return is none, although other screens have loaded their scopes and many rows', () => {
     const engine = board();
     const first = visit(engine, byOwner);
     const pages = vi.spyOn(LocalReader.prototype, 'page');
@@ -148,7 +148,7 @@ describe('the work', () => {
   it.each([
     ['watches', leftWatchLimits.watches, () => 0],
     ['objects', leftWatchLimits.objects / 400, () => 400],
-  ])('V215: of a return is all of it after too many other %s', (_, count, sizeOf) => {
+  ])('of a return is all of it after too many other %s', (_, count, sizeOf) => {
     const engine = engineWith([...scopes, whole('notes')], notes(400, ''));
     const others = (first: number, offset: number) =>
       operation(`{ n${offset}: notes(first: ${first}) { nodes { text } } }`);
@@ -159,7 +159,7 @@ describe('the work', () => {
   });
 });
 
-it('V216: a change shows although it comes behind many rows of another collection', () => {
+it('a change shows although it comes behind many rows of another collection', () => {
   const engine = engineWith([whole('cards')], [card(0)]);
   const { answers } = open(engine, operation('{ cards { nodes { title } } }'));
 
@@ -168,7 +168,7 @@ it('V216: a change shows although it comes behind many rows of another collectio
   expect(answers.at(-1)).toMatchObject({ result: { data: { cards: { nodes: [{ title: 'late' }] } } } });
 });
 
-it('V218: a mutation runs again if rows arrive together with it', () => {
+it('a mutation runs again if rows arrive together with it', () => {
   const engine = engineWith([whole('cards')], [card(0)]);
   const vote = operation('mutation { vote(id: "c0") }');
 
@@ -179,7 +179,7 @@ it('V218: a mutation runs again if rows arrive together with it', () => {
 });
 
 it.each(['{ cards { nodes { byline } } }', '{ titles }'])(
-  'V215: a return to %s runs the resolvers of the app again, which may have read the clock',
+  'a return to %s runs the resolvers of the app again, which may have read the clock',
   (query) => {
     let day = 'Monday';
     const dated = { ...resolvers, Card: { byline: () => day }, Query: { ...resolvers.Query, titles: () => [day] } };
@@ -194,7 +194,7 @@ it.each(['{ cards { nodes { byline } } }', '{ titles }'])(
   },
 );
 
-it('V215: a return asks for the URL of a file again, as the former one may be revoked', () => {
+it('a return asks for the URL of a file again, as the former one may be revoked', () => {
   const content = { sha256: '0'.repeat(64), size: 1, filename: 'a.png', contentType: 'image/png' };
   const id = idOf({ ...content, metadata: {} });
   const file = rowOf(attachmentsCollection, id, { ...content, metadata: '{}' });
@@ -331,7 +331,7 @@ function windowAt(server: Engine, lane: number) {
 const withoutEdges = (answer: unknown): unknown =>
   JSON.parse(JSON.stringify(answer), (key, value) => (key === 'edge' ? undefined : value));
 
-it.each(range(scaled(3)))('V215 to V218: open and returning watches show what a restarted engine does: %i', (round) => {
+it.each(range(scaled(3)))('open and returning watches show what a restarted engine does: %i', (round) => {
   const random = new Random(seed * 1_000 + round);
   const scene = new Scene(random);
   let watches: ReturnType<typeof open>[] = [];

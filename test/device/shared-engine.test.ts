@@ -18,7 +18,7 @@ import { jobs } from './jobs.ts';
 const definitions = checkDefinitions(chatApp);
 const { manifest } = manifestFor(definitions);
 
-it('V78: a resolver that catches everything still pauses in a long scan', () => {
+it('a resolver that catches everything still pauses in a long scan', () => {
   const careless = vi.fn(resolvers.Query.careless);
   const engine = new Engine(manifest, {}, { Query: { careless } }).extend(engineExtension);
   const rows = Array.from(
@@ -34,7 +34,7 @@ it('V78: a resolver that catches everything still pauses in a long scan', () => 
   expect(answers).toEqual([{ careless: 20_000 }]);
 });
 
-it('V79: a resolver gets no wrong roles from a server that shares nothing', () => {
+it('a resolver gets no wrong roles from a server that shares nothing', () => {
   const annotate = (_: unknown, __: unknown, tools: { principal: { roles: string[] } }) => tools.principal.roles[0];
   const engine = new Engine(manifestFor(jobs, ['annotate']).manifest, {}, { Mutation: { annotate } }).extend(
     engineExtension,
@@ -61,7 +61,7 @@ it('refuses a resolver that is no function, and warns once of a field that the s
   expect(() => new AppResolvers({ resolvers: { me: () => 1 } }, () => engineExtension)).toThrow('resolvers.me');
 });
 
-it('V80: concurrent mutations each return the value of their run at the commit', async () => {
+it('concurrent mutations each return the value of their run at the commit', async () => {
   await using site = await openSite(definitions);
   await site.send(operation('mutation { upsertChat(chat: { _id: "c", members: ["ann"] }) { __typename } }'));
   await site.store('messages', [{ _id: 'm', chat: 'c' }]);
@@ -71,7 +71,7 @@ it('V80: concurrent mutations each return the value of their run at the commit',
   expect(results.map(({ data }) => data?.like).sort()).toEqual([1, 2, 3]);
 });
 
-it('V80: only the key reads a recorded result, and a value that JSON would change is not kept', () => {
+it('only the key reads a recorded result, and a value that JSON would change is not kept', () => {
   const value = { name: 'Ann Smith', at: new Date(0), list: [1, null] };
   const text = new KeySeal('key').seal(outlineOf(value).json ?? '');
   const notKept = expect.objectContaining({ code: 'RESULT_NOT_KEPT' });
@@ -83,7 +83,7 @@ it('V80: only the key reads a recorded result, and a value that JSON would chang
     expect(() => valueFrom(outlineOf({ odd }).json, [])).toThrow(notKept);
 });
 
-it('V81: the check of a deploy tells when the app takes a generated name, and still knows the collection', () => {
+it('the check of a deploy tells when the app takes a generated name, and still knows the collection', () => {
   const taking = defineCollections(collections, {
     extend(builder, { shared }) {
       builder.queryField('chats', (t) => t.field({ type: ['Chat'], resolve: shared(resolvers.Query.chats) }));

@@ -26,7 +26,7 @@ const shown = ({ data, errors }: { data?: unknown; errors?: FormattedExecutionRe
   errors: errors?.map(({ message, path, extensions }) => ({ message, path, extensions })),
 });
 
-it.each([1, 2, 3])('V77: an offline device shows what the server shows after its mutations, seed %i', async (seed) => {
+it.each([1, 2, 3])('an offline device shows what the server shows after its mutations, seed %i', async (seed) => {
   await using world = await World.open();
   const { client, phone, ask } = await openChat(world);
   const random = new Random(seed);
@@ -70,7 +70,7 @@ it.each([1, 2, 3])('V77: an offline device shows what the server shows after its
 });
 
 describe('a device', () => {
-  it('V78: gives the results and the errors that the server gives', async () => {
+  it('gives the results and the errors that the server gives', async () => {
     allowLoggedError('a detail');
     allowLoggedError('the shared resolver of Query.later returned a promise');
     await using world = await World.open();
@@ -89,7 +89,7 @@ describe('a device', () => {
       expect(shown(await client.execute(text)), text).toEqual(shown(await ask(text)));
   });
 
-  it('V77: follows the claims of a new token', async () => {
+  it('follows the claims of a new token', async () => {
     await using world = await World.open();
     const { client, phone } = await openChat(world);
 
@@ -116,7 +116,7 @@ describe('a device', () => {
       '{ lookUp(words: "hi") { __typename } }',
       { resolvers: { Query: resolvers.Query } },
     ],
-  ])('V79: leaves to the server %s', async (_, text, options) => {
+  ])('leaves to the server %s', async (_, text, options) => {
     await using world = await World.open();
     const { client, phone, ask } = await openChat(world, options);
 
@@ -125,7 +125,7 @@ describe('a device', () => {
     expect((await client.execute(text)).errors).toMatchObject([{ extensions: { code: 'NOT_SYNCED' } }]);
   });
 
-  it('V77: runs the resolvers of a new release over a stored manifest, and replays with one time', async () => {
+  it('runs the resolvers of a new release over a stored manifest, and replays with one time', async () => {
     await using world = await World.open();
     const { tab, phone } = await openChat(world, { resolvers: undefined });
     await tab.close();
@@ -140,7 +140,7 @@ describe('a device', () => {
     expect((await other.execute('{ message(id: "hi") { editedAt isMine } }')).data).toEqual(data);
   });
 
-  it('V77: keeps with autoSync what its resolvers read, across an offline restart', async () => {
+  it('keeps with autoSync what its resolvers read, across an offline restart', async () => {
     await using world = await World.open();
     const options = { sync: [], resolvers, autoSync: true };
     const { tab, phone, ask } = await openChat(world, options);
@@ -159,7 +159,7 @@ describe('a device', () => {
     expect(shown(offline)).toEqual(await ask(screen));
   });
 
-  it('V81: syncs a window although the app has taken the names of its filter and order', async () => {
+  it('syncs a window although the app has taken the names of its filter and order', async () => {
     await using world = await World.open();
     const window = { collection: 'messages', where: { chatId: { eq: 'ours' } }, orderBy: { rank: 'DESC' }, first: 5 };
     const { client, phone } = await openChat(world, { sync: [{ collection: 'chats' }, window] });
@@ -189,7 +189,7 @@ describe('a device', () => {
   });
 });
 
-describe('V82: a mutation that needs the server', () => {
+describe('a mutation that needs the server', () => {
   const touch = 'mutation { touch(id: "hi") { text loud } }';
   const optimistic: ClientOptions['optimistic'] = { touch: ({ id }, { get }) => get('messages', id) };
 
@@ -237,7 +237,7 @@ describe('V82: a mutation that needs the server', () => {
   });
 });
 
-describe('V80: a shared mutation at the server', () => {
+describe('a shared mutation at the server', () => {
   it('repeats any result under its key, also at another replica', async () => {
     await using world = await World.open();
     const { ask } = await openChat(world);

@@ -42,7 +42,7 @@ const suites: readonly Suite[] = [
     mutations: mergeMutations,
     title: 'Each merge rule, broken',
     introduction: [
-      'Each mutation breaks a rule of [data-model.md](../../docs/internals/data-model.md) in one place of `replica/crdt/`, and a test must fail. The table',
+      'Each mutation breaks a rule of [merging](../../docs/internals/invariants.md#merging) in one place of `replica/crdt/`, and a test must fail. The table',
       'names the first test that did.',
     ],
     stages: () => [
@@ -56,7 +56,7 @@ const suites: readonly Suite[] = [
     mutations: syncMutations,
     title: 'Each rule of replication, broken',
     introduction: [
-      'Each mutation breaks a rule of [protocol.md](../../docs/internals/protocol.md) or [snapshots-in-a-bucket.md](../../docs/internals/snapshots-in-a-bucket.md), or the promise of a',
+      'Each mutation breaks a guarantee of [the log and its snapshots](../../docs/internals/invariants.md#the-log), or the promise of a',
       'part, in one place of `replica/sync/`. A test other than the simulation must fail. The table names the first test that did.',
     ],
     stages: (file) => {
@@ -69,7 +69,7 @@ const suites: readonly Suite[] = [
     mutations: ofSites,
     title: 'Each rule of linked sites, broken',
     introduction: [
-      'Each mutation leaves out one part of a rule of [linked-sites.md](../../docs/internals/linked-sites.md). A test of one scenario must fail, without the',
+      'Each mutation leaves out one part of a guarantee of [linked sites](../../docs/internals/invariants.md#linked-sites). A test of one scenario must fail, without the',
       'random schedules. The table names the first test that did.',
     ],
     stages: () => [
@@ -84,7 +84,7 @@ const suites: readonly Suite[] = [
     title: 'Faults between features, put back',
     introduction: [
       'Each mutation puts back a fault that the product has had, or breaks a promise about a failing storage. The judge of',
-      '[the world](../../docs/internals/world.md) must notice it in a part of a random schedule. The table names that seed.',
+      '[the world](../../docs/internals/testing.md#the-world) must notice it in a part of a random schedule. The table names that seed.',
     ],
     stages: (_, rule) => [['test/world/schedules/stories.test.ts', '-t', `${rule}:`]],
   },

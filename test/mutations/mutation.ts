@@ -1,9 +1,6 @@
 /** A change in one place of the code that breaks a rule. */
 export interface Change {
-  /**
-   * The number of a rule in docs/internals/data-model.md or protocol.md, or the name of a part whose
-   * promise has no number.
-   */
+  /** The number of a guarantee in docs/internals/invariants.md, or the name of a part whose promise has no number. */
   readonly rule: string;
   /** The wrong behaviour, as a sentence. */
   readonly what: string;

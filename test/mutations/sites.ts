@@ -1,4 +1,4 @@
-/** Mutations of linked sites: each leaves out one part of a rule of docs/internals/linked-sites.md. */
+/** Mutations of linked sites: each leaves out one part of a guarantee. */
 import { inFile, type Mutation } from './mutation.ts';
 
 export const ofSites: readonly Mutation[] = [
@@ -12,13 +12,13 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/effects.ts', [
     {
-      rule: 'S4',
+      rule: 'backlog',
       what: 'a record names a number before it that the backlog lacks',
       find: "contextAfter(records.number('previous', origin))",
       replacement: 'contextAfter(delta.context.numberBefore)',
     },
     {
-      rule: 'S5',
+      rule: 'backlog',
       what: 'a confirmed write that enters the log again is applied again',
       find: '...(isKnown && { replacing: { has, stateOf: (_, before) => before } }),',
       replacement: '',
@@ -38,7 +38,7 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/spoke/dropping.ts', [
     {
-      rule: 'S4',
+      rule: 'backlog',
       what: 'a record is dropped as soon as it is confirmed',
       find: 'isFull ? settled : old',
       replacement: 'settled',
@@ -46,7 +46,7 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/hub/pages.ts', [
     {
-      rule: 'S9',
+      rule: 'S12',
       what: 'each page ends a refresh, although documents are left',
       find: 'this.isFollowed && this.size === 0',
       replacement: 'this.isFollowed',
@@ -54,7 +54,7 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/hub/session.ts', [
     {
-      rule: 'S9',
+      rule: 'S12',
       what: 'a replica of the hub answers before it has read its log',
       find: 'await this.#site.follower.catchUp();',
       replacement: ';',
@@ -90,7 +90,7 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/hub/intake.ts', [
     {
-      rule: 'S2',
+      rule: 'bridge',
       what: 'the hub takes the origins of other sites from a spoke',
       find: ' || spokeOf(origin) !== spoke',
       replacement: '',
@@ -102,7 +102,7 @@ export const ofSites: readonly Mutation[] = [
       replacement: '',
     },
     {
-      rule: 'S20',
+      rule: 'clock',
       what: 'the hub keeps a time that is far ahead',
       find: '? timeAt(now) : delta.time',
       replacement: '? delta.time : delta.time',
@@ -122,7 +122,7 @@ export const ofSites: readonly Mutation[] = [
       replacement: 'true',
     },
     {
-      rule: 'S13',
+      rule: 'large refresh',
       what: 'the pages of a lost connection travel again',
       find: 'this.#stored.set(collection, list);',
       replacement: '',
@@ -130,7 +130,7 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/spoke/owed.ts', [
     {
-      rule: 'S11',
+      rule: 'S12',
       what: 'a refresh lacks the documents of the writes that it confirms',
       find: 'if (has({ collection, id })) continue;',
       replacement: 'continue;',
@@ -144,7 +144,7 @@ export const ofSites: readonly Mutation[] = [
       replacement: '',
     },
     {
-      rule: 'S14',
+      rule: 'rollback',
       what: 'a bridge begins while a replica of the spoke has what its log lost',
       find: 'await this.#awaitRest();',
       replacement: '',
@@ -158,13 +158,13 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/hub/write-rights.ts', [
     {
-      rule: 'S33',
+      rule: 'departures',
       what: 'the hub refuses the edit of a document that has left the scope',
       find: "return past === 'held';",
       replacement: 'return false;',
     },
     {
-      rule: 'S34',
+      rule: 'departures',
       what: 'the edit of a refused creation reaches the document of another spoke',
       find: "? 'barred' : 'held'",
       replacement: "? 'held' : 'held'",
@@ -180,7 +180,7 @@ export const ofSites: readonly Mutation[] = [
   ]),
   ...inFile('replica/sites/spoke/copies.ts', [
     {
-      rule: 'S38',
+      rule: 'recall',
       what: 'the hub removes a document that has only left the scope',
       find: 'audit.provesRemoval(name)',
       replacement: 'true',

@@ -17,7 +17,7 @@ export const ofWorld: readonly Mutation[] = [
     replacement: 'own && erased.precedesWrite && this.#isCreated(touched)',
   },
   {
-    rule: 'X46',
+    rule: 'erased file',
     what: 'a device uploads an erased file again',
     file: 'uploads/erased.ts',
     find: 'lastErasureOf(reader, attachment) > Number(lastErasure)',
@@ -52,21 +52,21 @@ export const ofWorld: readonly Mutation[] = [
     replacement: 'true',
   },
   {
-    rule: 'H39',
+    rule: 'unseen mistake',
     what: 'an undo yields to an edit that had not seen the mistake',
     file: 'replica/undo/rivals.ts',
     find: 'isLeft(stamp) && !isFormer(stamp)',
     replacement: 'false',
   },
   {
-    rule: 'H40',
+    rule: 'reaction',
     what: "an undo yields to a sink's reaction",
     file: 'resolvers/undo/server-writes.ts',
     find: 'authorsOfSinks(definitions).has(author)',
     replacement: 'false',
   },
   {
-    rule: 'D38',
+    rule: 'M39',
     what: 'a migrated value loses the stamp of its source',
     file: 'definitions/migrated-fields.ts',
     find: 'withBackfills(migration, operations)',

@@ -229,7 +229,7 @@ describe('A new app', () => {
     expect(data).toEqual({ notes: { nodes: [{ likes: 1 }, { likes: 0 }] } });
   });
 
-  it('V191: shows a first visit its notes before the engine, and keeps what is typed then', {
+  it('shows a first visit its notes before the engine, and keeps what is typed then', {
     timeout: 120_000,
   }, async () => {
     await build();

@@ -225,7 +225,7 @@ describe('The built template', patient, () => {
     await tab.getByText('ann: Hello', { exact: true }).waitFor();
   });
 
-  it("W80: renders each user's own rows and no other's", async () => {
+  it("renders each user's own rows and no other's", async () => {
     await start('html');
     const ann = await newUser('ann');
     const bob = await newUser('bob');
@@ -247,7 +247,7 @@ describe('The built template', patient, () => {
     expect(await forged.text()).not.toContain('of ann');
   });
 
-  it('W81: shows neither an older device after the HTML, nor an older page after the device', async () => {
+  it('shows neither an older device after the HTML, nor an older page after the device', async () => {
     await start('order');
     const ann = await newUser('ann');
     await using laptop = await openBrowser();
@@ -283,7 +283,7 @@ describe('The built template', patient, () => {
     await expect.poll(async () => (await lists()).slice(2), within).toEqual(['', known, next]);
   });
 
-  it('W82: shows nothing of a user who has signed out, in any tab and offline', async () => {
+  it('shows nothing of a user who has signed out, in any tab and offline', async () => {
     await start('users');
     const { browser, tab, team } = await newUser('ann');
     const second = await openTab(browser, team);

@@ -53,7 +53,7 @@ describe.each(releases())('what %s stored', (release) => {
     expect(await countAt(server)).toBe(before + 5);
   });
 
-  it('P101: gives a new replica its tables, and not the writes in its journal', async () => {
+  it('gives a new replica its tables, and not the writes in its journal', async () => {
     const site = readSite(release, 'redis');
     const store = Buffer.from(there(readSite(release, 'replica').folder?.[storeFile], 'the store'), 'base64');
     const sha256 = createHash('sha256').update(store).digest('hex');

@@ -50,7 +50,7 @@ describe.each(releases().filter((one) => sitesOf(one).includes('shops-hub')))('t
     expect(await server.run('{ article(id: "new") { number } }')).toEqual({ article: { number: 302 } });
   });
 
-  it('X10: drop the unsent write to an order that the hub has erased, and deliver the others', async () => {
+  it('drop the unsent write to an order that the hub has erased, and deliver the others', async () => {
     const spokeSite = readSite(release, 'shops-spoke');
     await using storedHub = await openSite(release, { ...readSite(release, 'shops-hub'), madeAt: spokeSite.madeAt });
     await using storedSpoke = await openSite(release, spokeSite);

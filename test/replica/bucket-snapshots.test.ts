@@ -1,4 +1,4 @@
-/** Replicas on a real Redis that keep their snapshots in a bucket. docs/internals/snapshots-in-a-bucket.md. */
+/** Replicas on a real Redis that keep their snapshots in a bucket. */
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bucketLimits } from '../../common/limits/snapshots.ts';
@@ -68,7 +68,7 @@ const entriesIn = async (namespace: string) =>
 const wipe = async (namespace: string) => redis.client.del(await redis.client.keys(`{${namespace}}*`));
 
 describe('snapshots in a bucket', () => {
-  it('N1, N2, N3: hold the chunks, take only what changed, and load with and without Redis', async () => {
+  it('N3: hold the chunks, take only what changed, and load with and without Redis', async () => {
     const snapshotBucket = new MemoryBucket();
     await using a = await open('changes', { snapshotBucket });
     await write(a, 1_000);
@@ -90,7 +90,7 @@ describe('snapshots in a bucket', () => {
     expect(manifest && [...(await loadCopy(loading, bucket, manifest)).keys()]).toHaveLength(1_000);
   });
 
-  it('N4, N9: stop trimming and loading while the bucket is away, and then bound the log on its first day', async () => {
+  it('stop trimming and loading while the bucket is away, and then bound the log on its first day', async () => {
     const snapshotBucket = new MemoryBucket();
     await using a = await open('away', { snapshotBucket, timing: { bucketLogBytes: 300 } });
     await write(a, 1);
@@ -111,7 +111,7 @@ describe('snapshots in a bucket', () => {
     expect(a.replica.status.snapshotProblem).toBeUndefined();
   });
 
-  it('N4: move to a bucket once all replicas have it, tell one without it what to set, and move back', async () => {
+  it('move to a bucket once all replicas have it, tell one without it what to set, and move back', async () => {
     const bucket = new MemoryBucket();
     const often = { snapshotMinimumBytes: 1 };
     await using plain = await open('moves', { timing: often });
@@ -134,7 +134,7 @@ describe('snapshots in a bucket', () => {
     expect(Object.keys(readAll(lacking, 'cars'))).toHaveLength(30);
   });
 
-  it('N11: replace a damaged chunk that both generations name', async () => {
+  it('replace a damaged chunk that both generations name', async () => {
     const snapshotBucket = new MemoryBucket();
     await using a = await open('damage', { snapshotBucket, timing: { newLogKeepMilliseconds: 0 } });
     for (const count of [50, 1, 2]) {
@@ -151,7 +151,7 @@ describe('snapshots in a bucket', () => {
   it.each([
     ['into the bucket', false],
     ['into Redis while the bucket is away', true],
-  ])('N8, N10: heal a wiped Redis %s, and keep the generations of the closed log', async (_, isAway) => {
+  ])('heal a wiped Redis %s, and keep the generations of the closed log', async (_, isAway) => {
     const [snapshotBucket, namespace] = [new MemoryBucket(), `heals-${isAway}`];
     await using a = await open(namespace, { snapshotBucket });
     await write(a, 30);
@@ -174,7 +174,7 @@ describe('snapshots in a bucket', () => {
     expect(manifest && [...(await loadCopy(loading, bucket, manifest)).keys()]).toHaveLength(30);
   });
 
-  it('N6: keep the lease while a put takes longer than it, and stop without waiting for the bucket', async () => {
+  it('keep the lease while a put takes longer than it, and stop without waiting for the bucket', async () => {
     const snapshotBucket = new MemoryBucket();
     const put = snapshotBucket.put.bind(snapshotBucket);
     const held: (() => void)[] = [];
@@ -191,7 +191,7 @@ describe('snapshots in a bucket', () => {
     expect(await redis.client.exists(lease, '{slow}:snapshot')).toBe(0);
   });
 
-  it("N5, N7, N8: lose old orphans and long closed logs by the bucket's clock, and nothing of another site", async () => {
+  it("N7: lose old orphans and long closed logs by the bucket's clock, and nothing of another site", async () => {
     let now = 0;
     const bucket = new MemoryBucket(() => now);
     const put = (keys: readonly string[]) => Promise.all(keys.map((key) => bucket.put(key, Buffer.of(1))));
@@ -247,7 +247,7 @@ describe('snapshots in a bucket', () => {
     expect([...bucket.objects.keys()]).toContain(chunkKey('own', { generation: before.name, index: 0 }));
   });
 
-  it('N10: leave nothing in Redis if the bucket is away and the site is too large to heal without it', async () => {
+  it('leave nothing in Redis if the bucket is away and the site is too large to heal without it', async () => {
     const bucket = Object.assign(new MemoryBucket(), { isAway: true });
     const { log, snapshots, close } = openRedisSite({ url: redis.url, namespace: 'large', logger: quiet });
     await eventually('a connection', () =>
@@ -265,7 +265,7 @@ describe('snapshots in a bucket', () => {
     expect(await redis.client.keys('*large*')).toEqual([]);
   });
 
-  it('N2, N3, N7: load to the state at their end, after any writes, removals, generations and sweeps', async () => {
+  it('N3, N7: load to the state at their end, after any writes, removals, generations and sweeps', async () => {
     await using a = await open('laws', {});
     await a.replica.events.declare([
       { name: 'mail', collections: ['cars'], before: false, isPulled: true, keptBytes: 6_000 },

@@ -8,7 +8,7 @@ const increment = { kind: 'increment', path: ['n'], by: 1 } as const;
 const timing = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0 };
 const isWell = ({ replica }: OpenReplica) => replica.status.connected && replica.status.unsent === 0;
 
-it('P61: replicas lose nothing and count nothing twice while the slot of their keys moves', async () => {
+it('replicas lose nothing and count nothing twice while the slot of their keys moves', async () => {
   await using cluster = await startRedisCluster();
   await using folderOfA = await temporaryFolder();
   await using folderOfB = await temporaryFolder();

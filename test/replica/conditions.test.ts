@@ -41,7 +41,7 @@ async function folderFormat(path: string): Promise<unknown> {
 }
 
 describe('an embedded site', () => {
-  it('C7: notes its format in its folder, so that a version that does not read it refuses the folder', async () => {
+  it('notes its format in its folder, so that a version that does not read it refuses the folder', async () => {
     const folder = await newPath();
     const store = await open({ folder });
     await store.close();
@@ -63,7 +63,7 @@ describe('an embedded site', () => {
     expect(shownAt(replica)).toEqual({ last: count + 2, problem: undefined });
   });
 
-  it('C7: takes its format, numbers and values along into Redis', async () => {
+  it('takes its format, numbers and values along into Redis', async () => {
     const folder = await newPath();
     await using redis = await startRedis();
     const embedded = await open({ folder });
@@ -81,7 +81,7 @@ describe('an embedded site', () => {
   });
 });
 
-it('C9: two replicas on Redis give twenty writers every number once', async () => {
+it('two replicas on Redis give twenty writers every number once', async () => {
   await using redis = await startRedis();
   await using a = await open({ redisUrl: redis.url, name: 'a' });
   await using b = await open({ redisUrl: redis.url, name: 'b' });

@@ -10,7 +10,7 @@ import { openOnRedis, readAll, twoFolders, update, upsert } from './replicas.ts'
 
 const increment = (by: number) => ({ kind: 'increment', path: ['n'], by }) as const;
 
-describe('P98: a data folder and its copy', () => {
+describe('a data folder and its copy', () => {
   it('lose no write that they made on two masters', async () => {
     await using staying = await startRedis();
     await using leaving = await startRedis();

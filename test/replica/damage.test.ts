@@ -26,7 +26,7 @@ const kinds: Readonly<Record<string, (random: Random) => Buffer>> = {
 
 describe.concurrent('bad bytes in a site', () => {
   it.each(Object.entries(kinds))(
-    'P2, P20, P30, P63, P64: %s, in any key or channel, are never applied and stop no replica',
+    'P2: %s, in any key or channel, are never applied and stop no replica',
     async (_, bytesFrom) => {
       await using redis = await startRedis();
       await using folder = await temporaryFolder();
@@ -66,7 +66,7 @@ describe.concurrent('bad bytes in a site', () => {
 
   const ofHead = ['the mark of the head', 'the position of the head', 'the id of the head', 'all of the head'] as const;
   it.each(ofHead)(
-    'P33, P63: %s, damaged while no replica runs, is repaired by a replica that starts from its disk',
+    'P33: %s, damaged while no replica runs, is repaired by a replica that starts from its disk',
     async (where) => {
       await using redis = await startRedis();
       await using folder = await temporaryFolder();
@@ -92,7 +92,7 @@ describe.concurrent('bad bytes in a site', () => {
     },
   );
 
-  it.each(ofHead)('P63: %s of an empty log is repaired', async (where) => {
+  it.each(ofHead)('%s of an empty log is repaired', async (where) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined, timing });
     const log = there(a.replica.status.version[0], 'log').log;
@@ -109,7 +109,7 @@ describe.concurrent('bad bytes in a site', () => {
   });
 
   it.each(ofHead)(
-    'P63: %s, damaged while no replica runs or has a disk, is repaired if a snapshot names the log',
+    '%s, damaged while no replica runs or has a disk, is repaired if a snapshot names the log',
     async (where) => {
       await using redis = await startRedis();
       const open = (name: string) => openOnRedis({ url: redis.url, name, path: undefined, timing });
@@ -142,7 +142,7 @@ describe.concurrent('values beside the log that decode but do not match it', () 
     ['with snapshots', timing],
     ['without a snapshot', early],
   ])('%s', (_, timing) => {
-    it.each(damages)('P81: %s is repaired by running replicas, and a fresh one starts', async (_, damage) => {
+    it.each(damages)('%s is repaired by running replicas, and a fresh one starts', async (_, damage) => {
       await using redis = await startRedis();
       await using folder = await temporaryFolder();
       const open = (name: string, path?: string) => openOnRedis({ url: redis.url, name, path, timing });
@@ -165,7 +165,7 @@ describe.concurrent('values beside the log that decode but do not match it', () 
     });
 
     it.each(damages)(
-      'P33, P81: %s, damaged while no replica runs, is repaired by a replica that starts from its disk',
+      'P33: %s, damaged while no replica runs, is repaired by a replica that starts from its disk',
       async (_, damage) => {
         await using redis = await startRedis();
         await using folder = await temporaryFolder();
@@ -189,7 +189,7 @@ describe.concurrent('values beside the log that decode but do not match it', () 
     );
   });
 
-  it('P81: without another source for the head, a fresh replica says what to do', async () => {
+  it('without another source for the head, a fresh replica says what to do', async () => {
     await using redis = await startRedis();
     {
       await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined, timing: early });
@@ -202,7 +202,7 @@ describe.concurrent('values beside the log that decode but do not match it', () 
     expect(fresh.replica.status.problem).toContain('restore that key');
   });
 
-  it('P44, P81: a log that was restored to an older state is not mistaken for a damaged head', async () => {
+  it('P44: a log that was restored to an older state is not mistaken for a damaged head', async () => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined, timing: early });
     await upsert(a, 'cars', { _id: 'first' });

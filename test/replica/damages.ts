@@ -45,7 +45,7 @@ export const damagesBesideLog: Readonly<Record<string, Damage>> = {
   },
 };
 
-/** P81. Values that decode but do not fit the log, and hashes replaced by another type. */
+/** Values that decode but do not fit the log, and hashes replaced by another type. */
 export const damagesThatDecode: Readonly<Record<string, Damage>> = {
   'a string in the place of the head': ({ client, namespace }) => client.set(`{${namespace}}:log`, 'mine'),
   'a list in the place of the head': async ({ client, namespace }) => {

@@ -40,7 +40,7 @@ describe('a replica on an embedded store', () => {
     expect(again.replica.status).toMatchObject({ connected: true, unsent: 0, documentCount: 1, storage: 'EMBEDDED' });
   });
 
-  it('P92: starts with a damaged document, says so, and reads the log again at the next start', async () => {
+  it('starts with a damaged document, says so, and reads the log again at the next start', async () => {
     await using folder = await temporaryFolder();
     {
       await using a = await openEmbedded(folder.path);
@@ -64,7 +64,7 @@ describe('a replica on an embedded store', () => {
     expect(readAll(again, 'cars')).toEqual({ bmw: { doors: 4 }, vw: { doors: 4 } });
   });
 
-  it('P13: applies the entries after its table if its process was killed before it wrote the table', async () => {
+  it('applies the entries after its table if its process was killed before it wrote the table', async () => {
     await using folder = await temporaryFolder();
     {
       await using a = await openEmbedded(folder.path);

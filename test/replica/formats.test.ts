@@ -10,7 +10,7 @@ const nextFormat = baseFormat + 1;
 const presentReads: FormatRange = [firstFormat, baseFormat];
 const nextReads: FormatRange = [firstFormat, nextFormat];
 
-it('P83, P84: a site adopts the next format once all replicas read it, and then refuses the others', async () => {
+it('P83: a site adopts the next format once all replicas read it, and then refuses the others', async () => {
   await using redis = await startRedis();
   const open = (name: string, reads: FormatRange) =>
     openOnRedis({ url: redis.url, name, path: undefined, timing: fast, reads });

@@ -55,7 +55,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
 
 describe.concurrent('replicas on a Redis that', () => {
   it.for(Object.entries(refusals))(
-    'P10, P60: %s answer, and append each write once afterwards',
+    'P10: %s answer, and append each write once afterwards',
     async ([name, { problem, begin, end }], { expect }) => {
       await using redis = await startRedis();
       await using folders = await twoFolders();

@@ -26,7 +26,7 @@ async function writeOver(replica: OpenReplica, snapshots: number): Promise<numbe
 }
 
 describe('replicas on one Redis, with snapshots', () => {
-  it('P24, P32: keep the log short, and a new replica has everything', async () => {
+  it('keep the log short, and a new replica has everything', async () => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined, timing });
     await upsert(a, 'cars', { _id: 'vw', doors: 4 });
@@ -49,8 +49,8 @@ describe('replicas on one Redis, with snapshots', () => {
   });
 
   it.each([
-    ['P31: load the snapshot after an absence longer than the log, with one event for each live query', timing],
-    ['P95: do so as well if too many documents differ to list them', { ...timing, swappedDocuments: 0 }],
+    ['load the snapshot after an absence longer than the log, with one event for each live query', timing],
+    ['do so as well if too many documents differ to list them', { ...timing, swappedDocuments: 0 }],
   ])('%s', async (_, timing) => {
     await using redis = await startRedis();
     await using proxy = await startProxy(redis);

@@ -91,7 +91,7 @@ describe.concurrent('replicas on one Redis', () => {
     expect(other.replica.id).not.toBe(ids[0]);
   });
 
-  it('P51: number their writes above all times in the log if they continue with a clock that was set back', async ({
+  it('number their writes above all times in the log if they continue with a clock that was set back', async ({
     expect,
   }) => {
     await using redis = await startRedis();

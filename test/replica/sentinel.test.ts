@@ -9,7 +9,7 @@ const isWell = ({ replica }: OpenReplica) =>
   replica.status.connected && replica.status.unsent === 0 && replica.status.problem === undefined;
 const counted = (replica: OpenReplica) => JSON.stringify(read(replica, 'cars', 'x'));
 
-it('P47, P60: a failover to a server that is behind loses nothing that a running replica had', async () => {
+it('P47: a failover to a server that is behind loses nothing that a running replica had', async () => {
   await using sentinels = await startSentinelSite();
   await using folder = await temporaryFolder();
   await using a = await openOnRedis({ url: sentinels.url, name: 'a', path: folder.path });

@@ -35,7 +35,7 @@ function lists() {
 
 const numbersBelow = (length: number) => Array.from({ length }, (_, index) => index);
 
-describe('L70: long lists', () => {
+describe('long lists', () => {
   it('promise no more items together than the limit, and all come to their end', async () => {
     const lengths = fc.array(fc.integer({ min: 1_000, max: queryLimits.pageSize }), { minLength: 6, maxLength: 12 });
     await fc.assert(

@@ -231,7 +231,7 @@ async function run(query: Asked, happenings: readonly (readonly [number, Step])[
 }
 
 describe('live queries and aggregates that follow references', () => {
-  it('L68: count no more documents than can be read again in one turn', () => {
+  it('count no more documents than can be read again in one turn', () => {
     const { state } = new SiteReplica(new Site(), 'a.aaaaaaaa', {});
     const replica = new GuardedReplica(replicaOf(state, new LiveQueries(state.durable)), allRights);
     const definition = definitions.get('notes');
@@ -244,7 +244,7 @@ describe('live queries and aggregates that follow references', () => {
   });
 
   it(
-    'L36, L62, L63: equal a fresh evaluation after every transaction, also at a client that comes back to another replica',
+    'L36: equal a fresh evaluation after every transaction, also at a client that comes back to another replica',
     async () => {
       let resumed = 0;
       await assertHistories(

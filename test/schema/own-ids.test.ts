@@ -1,4 +1,4 @@
-/** V81. The field `id` of an app may have any type. Only `ID!` keeps the interface `Node`. */
+/** The field `id` of an app may have any type. Only `ID!` keeps the interface `Node`. */
 import { assertObjectType, validateSchema } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { collectionsIn } from '../../cli/check/shown-collections.ts';

@@ -96,7 +96,7 @@ describe('large requests', () => {
     for (const error of errors ?? []) expect(error.extensions.code).toBe('BAD_USER_INPUT');
   });
 
-  it('L67: a live query that is opened while others write loses nothing, and repeats nothing', async () => {
+  it('a live query that is opened while others write loses nothing, and repeats nothing', async () => {
     const [order, ids] = ['orderBy: [{ path: "age" }]', '{ _id }'];
     const events = `initial inserted { index node ${ids} } removed { index } moved { from to }`;
     await fc.assert(
@@ -124,7 +124,7 @@ describe('a large mutation', () => {
   const visitOne = `mutation { upsert(collection: "others", document: {}) { __typename } }`;
   const visited = `{ documents(collection: "people", where: { path: "visits", eq: 2 }, first: 0) { totalCount } }`;
 
-  it('P97: is shown as a whole or not at all, beside another one and small ones', async () => {
+  it('is shown as a whole or not at all, beside another one and small ones', async () => {
     const everybody = await api.run('{ documents(collection: "people", first: 0) { totalCount } }');
     const nobody = { documents: { totalCount: 0 } };
     let isOver = false;

@@ -130,7 +130,7 @@ describe('the cost of operations in a minute', () => {
   });
 });
 
-it('Q50: an operation that takes half a minute gets its client refused for five seconds', async () => {
+it('an operation that takes half a minute gets its client refused for five seconds', async () => {
   const clock = { now: 0, stall: 0 };
   // The server reads the processor time when a turn begins.
   const processorTime = () => {

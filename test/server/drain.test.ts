@@ -48,7 +48,7 @@ const tasks = `subscription ($after: CausalToken) {
 const shown = (events: readonly Tasks[]) =>
   events.map(({ tasks: { initial, nodes } }) => `${initial ? 'whole' : 'changed'} ${nodes.map(({ title }) => title)}`);
 
-it('L78. graphql-ws and the adapters resume at a replica that started after their last change', async () => {
+it('graphql-ws and the adapters resume at a replica that started after their last change', async () => {
   await using a = await openServer(replica('a', 1));
   await write(a, 'projects', { _id: 'p', members: { ada: true } });
   await write(a, 'tasks', { _id: 'watched', project: 'p', rank: 1, title: 'ebb' });
@@ -98,7 +98,7 @@ it('L78. graphql-ws and the adapters resume at a replica that started after thei
   expect(codes).toEqual([1012]);
 });
 
-it('L77. a socket closes after the answer to its running mutation, and starts no other', async () => {
+it('a socket closes after the answer to its running mutation, and starts no other', async () => {
   await using a = await openServer({ SHUTDOWN_DELAY_SECONDS: '1' });
   const socket = new WebSocket(a.socketUrl, 'graphql-transport-ws');
   const [closed, answered] = [once(socket, 'close'), new Set<string>()];

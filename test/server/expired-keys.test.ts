@@ -34,7 +34,7 @@ const visits = async (id: string): Promise<unknown> =>
 const query = 'mutation { upsert(collection: "places", document: { _id: "rome" }) { document { _id } } }';
 
 describe('a write with a stamp', () => {
-  it('W30: is replayed while its key is kept, and refused afterwards; one that only waited is applied', async () => {
+  it('is replayed while its key is kept, and refused afterwards; one that only waited is applied', async () => {
     const early = await stamp();
     await visit('oslo', 'lost answer', early);
     expect((await visit('oslo', 'lost answer', early)).extensions).toEqual({ idempotency: { replayed: true } });

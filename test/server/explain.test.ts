@@ -123,7 +123,7 @@ describe('extensions.explain', () => {
     expect((await post(openOrders, {})).extensions).not.toHaveProperty('explain');
   });
 
-  it('Q13: sums the fields under a list, and counts totalCount for its page', async () => {
+  it('sums the fields under a list, and counts totalCount for its page', async () => {
     const fields = await explain(`{ all: shops { nodes { orders(first: 2) { nodes { shop { name } } } } }
       order(id: "o1") { amount }
       counted: orders(where: { amount: { lt: 5 } }, first: 0) { totalCount } }`);
@@ -149,7 +149,7 @@ describe('extensions.explain', () => {
     '{ orders(where: { shopId: { eq: "s1" } }) { totalCount } }',
     '{ documents(collection: "orders", where: { path: "shop", in: ["s1", "s2"] }, last: 5) { totalCount } }',
     '{ ordersAggregate(groupBy: [shop]) { groups { count } } }',
-  ])('Q21, Q22: shows that counts from an index read no document: %s', async (query) => {
+  ])('shows that counts from an index read no document: %s', async (query) => {
     expect(await explain(query)).toMatchObject([{ index: "['shop']", documentsRead: 0, suggestedIndex: null }]);
   });
 
@@ -186,7 +186,7 @@ describe('extensions.explain', () => {
     for (const next of [plain, explained]) expect((await next()).extensions).not.toHaveProperty('explain');
   });
 
-  it('A36: warns only the user who has asked for it, among those who see the same', async () => {
+  it('warns only the user who has asked for it, among those who see the same', async () => {
     const query = 'subscription { orders(first: 1) { nodes { shop { name } } } }';
     await using ann = connect(bearer(await tokenOf({ sub: 'ann' })));
 
@@ -197,7 +197,7 @@ describe('extensions.explain', () => {
     expect(warnings.map((all) => String(all).includes('admin only'))).toEqual([true, false, true]);
   });
 
-  it('Q15: tells a user that it is for the admin, and answers the operation', async () => {
+  it('tells a user that it is for the admin, and answers the operation', async () => {
     const ann = bearer(await tokenOf({ sub: 'ann' }));
     await using socket = connect(ann);
     const query = '{ shops(first: 1) { nodes { _id } } }';
@@ -221,7 +221,7 @@ describe('extensions.explain', () => {
     expect([ofKey?.suggestedIndex, ofText?.suggestedIndex]).toEqual(["indexes: [['seenBy']]", null]);
   });
 
-  it('Q14: suggests a line that, pasted into the definitions, serves the query', async () => {
+  it('suggests a line that, pasted into the definitions, serves the query', async () => {
     const query = `{ orders(where: { state: { eq: "open" }, tags: { contains: "t10" } }, orderBy: [{ placedAt: DESC }], first: 3) {
       totalCount nodes { _id } } }`;
     const before = await post(query);
@@ -253,7 +253,7 @@ describe('the log', () => {
     expect(lines('scans a large collection')).toEqual([scanOfOpenOrders]);
   });
 
-  it('Q16: names a slow operation of a user once, without its values; production has no warning of scans', async () => {
+  it('names a slow operation of a user once, without its values; production has no warning of scans', async () => {
     await restart('', { SLOW_OPERATION_MILLISECONDS: '0', PUBLIC_URL: 'http://127.0.0.1' });
     const ann = bearer(await tokenOf({ sub: 'ann' }));
 

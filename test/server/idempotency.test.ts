@@ -70,7 +70,7 @@ const notesOf = async (server: EmbeddedServer, text: string) => {
 const count = (totalCount: number) => ({ documents: { totalCount } });
 const replayed = { idempotency: { replayed: true } };
 
-it('L58: a live event names the writes of its reader that it is the first to show, on either server', async () => {
+it('a live event names the writes of its reader that it is the first to show, on either server', async () => {
   const query = 'subscription { documents(collection: "own") { writes nodes { _id } } }';
   const clients = [ada, bob].map((connectionParams) =>
     createClient({ url: b.socketUrl, webSocketImpl: WebSocket, connectionParams }),

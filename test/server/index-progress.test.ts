@@ -26,7 +26,7 @@ class HoldingTurns extends Turns {
   }
 }
 
-it('P91: the admin sees how many documents a new index lacks: in a query, a subscription and the metrics', async () => {
+it('the admin sees how many documents a new index lacks: in a query, a subscription and the metrics', async () => {
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.js');
   const environment = {

@@ -52,7 +52,7 @@ describe('an inspection', () => {
     expect(await inspect(open, 'place')).toEqual({ place: open.dataFolder });
   });
 
-  it('Q16: lists slow operations without their values, with what they read and the index that they lack', async () => {
+  it('lists slow operations without their values, with what they read and the index that they lack', async () => {
     const site = await openSite(sources, everyOperation);
     await site.run('mutation Add { upsertMany(collection: "cars", documents: [{ secretKey: 7 }]) { __typename } }');
     for (const make of ['secret one', 'secret two']) {

@@ -1,4 +1,4 @@
-/** P80: an embedded site whose server restarts with REDIS_URL moves into that Redis, if it is empty. */
+/** An embedded site whose server restarts with REDIS_URL moves into that Redis, if it is empty. */
 import { cp } from 'node:fs/promises';
 import { describe, it } from 'vitest';
 import { ConfigurationError } from '../../common/errors.ts';
@@ -32,7 +32,7 @@ async function embeddedSite() {
   return { ...parent, folder: site.dataFolder, shown, attachment };
 }
 
-describe.concurrent('P80: an embedded site moves into an empty Redis', () => {
+describe.concurrent('an embedded site moves into an empty Redis', () => {
   it('unchanged, and other replicas can join it there', async ({ expect }) => {
     await using embedded = await embeddedSite();
     const { folder, shown, attachment } = embedded;

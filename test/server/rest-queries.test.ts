@@ -80,7 +80,7 @@ describe('store/find', () => {
   });
 });
 
-describe('Q17: a list with more members than its index takes', () => {
+describe('a list with more members than its index takes', () => {
   const tags = (length: number) => Array.from({ length }, (_, at) => `t${at}`);
   const [most, tooMany] = [tags(queryLimits.indexEntries), tags(queryLimits.indexEntries + 1)];
   const problem = `tags would have more than ${most.length} members, and its index takes at most ${most.length}`;

@@ -91,7 +91,7 @@ const answerWith = (store: Buffer): Buffer =>
 const answerFrom = async (folder: string) => answerWith(await readFile(join(folder, storeFile)));
 const sending = (folder: string) => standIn(async (response) => response.end(await answerFrom(folder)));
 
-describe('P101: a new replica', { timeout: 120_000 }, () => {
+describe('a new replica', { timeout: 120_000 }, () => {
   it.each(['peer', 'backup'])('starts from a %s, and serves members, their subscriptions and files', async (kind) => {
     const peer = await open({}, {}, team);
     const ann = await user('ann');
@@ -188,7 +188,7 @@ describe('P101: a new replica', { timeout: 120_000 }, () => {
     expect((await open({ SEED_FROM })).outcome).toBe('copied');
   });
 
-  it('P102: takes neither the identity, the evictions nor the journal of its source', async () => {
+  it('takes neither the identity, the evictions nor the journal of its source', async () => {
     await using proxy = await startProxy(redis);
     const variables = { REDIS_URL: `redis://127.0.0.1:${proxy.port}` };
     const first = await openPeer(variables);
@@ -217,7 +217,7 @@ describe('P101: a new replica', { timeout: 120_000 }, () => {
   });
 });
 
-describe('P103: a new replica loads from the site', { timeout: 120_000 }, () => {
+describe('a new replica loads from the site', { timeout: 120_000 }, () => {
   async function expectLoaded(variables: Environment, reason: string, system: Partial<System> = {}) {
     const fresh = await open(variables, system);
     expect(fresh.outcome).toContain(reason);

@@ -18,7 +18,7 @@ const line = (milliseconds: number) => ({
   HANDSHAKE_MILLISECONDS: String(milliseconds),
 });
 
-it('S2: a spoke links to its hub', async () => {
+it('a spoke links to its hub', async () => {
   await using hub = await openHub();
   const link = { HUB_URL: byName(hub.url), HUB_TOKEN: await hub.tokenOf('store-7') };
 

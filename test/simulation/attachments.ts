@@ -35,7 +35,7 @@ const undefinedCollections = checkDefinitions({});
 const contents = [0, 10, 1_000, 600_000].map((length, index) => patterned(length, index + 1));
 
 const day = 24 * 60 * 60 * 1_000;
-/** A replica that is cut off for a month may bring documents whose attachments are gone: U4. */
+/** A replica that is cut off for a month may bring documents whose attachments are gone. */
 const mostDaysApart = 28;
 const messageMilliseconds: Span = [0.2, 50];
 const lostMessages = 0.02;

@@ -54,7 +54,7 @@ export class BucketChecks {
     }
   }
 
-  /** N1. Called in the step in which Redis takes a manifest. */
+  /** Called in the step in which Redis takes a manifest. */
   named(manifest: Manifest): void {
     const { name } = manifest.generation;
     const bucket = this.#bucketOf(manifest.generation);
@@ -78,7 +78,7 @@ export class BucketChecks {
     return this.#world.bucketOperator?.buckets.find(({ address }) => address === bucket?.address);
   }
 
-  /** N2, N4. Writes until the snapshots are where they belong, the log is trimmed, and all garbage is gone. */
+  /** Writes until the snapshots are where they belong, the log is trimmed, and all garbage is gone. */
   async settle(store: SimulatedBucket | undefined): Promise<void> {
     const world = this.#world;
     const from = world.oracle.position;
@@ -105,7 +105,7 @@ export class BucketChecks {
     if ([...redis.snapshots.contents.chunks.values()].some(({ until }) => until === Number.POSITIVE_INFINITY))
       return 'Redis still has chunks';
     const needed = new Set(this.#copiesIn(store).flatMap((name) => this.#loadedByGeneration.get(name)?.keys ?? []));
-    // N8. The objects of other logs stay for much longer.
+    // The objects of other logs stay for much longer.
     const isOwn = (key: string) => !this.#world.wasRolledBack || key.includes(generation.begin.log);
     const orphan = store.keys.find(
       (key) =>

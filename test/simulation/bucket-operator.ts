@@ -133,7 +133,7 @@ export class BucketOperator {
     else bucket.damage(key);
   }
 
-  /** N4. Changes the setting, perhaps before the last move is complete, and restarts the replicas one by one. */
+  /** Changes the setting, perhaps before the last move is complete, and restarts the replicas one by one. */
   #move(): void {
     const world = this.#world;
     const next = this.#next;

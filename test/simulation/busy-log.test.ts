@@ -34,7 +34,7 @@ describe('a distant replica of a busy site', () => {
     expect(near.read('cars', 'vw')).toEqual({ n: 5 + writes });
   });
 
-  it('P50: refuses a token of another site', async () => {
+  it('refuses a token of another site', async () => {
     const { far, near, pass } = await openSite();
     const token = encodeToken({ ...decodeToken(far.replica.token, 'token'), log: 'f'.repeat(32) });
     let refusal: unknown;

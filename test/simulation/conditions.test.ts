@@ -131,7 +131,7 @@ describe('a conditional transaction', () => {
   });
 
   it.each(['lostAnswers', 'lostRequests'] as const)(
-    'C2, C8: with %s has an unknown outcome, and holds up no journaled write',
+    'C2: with %s has an unknown outcome, and holds up no journaled write',
     async (fault) => {
       const { a, b, world, pass, settle } = await site({ seed: 7 });
       await world.until(a.send(counting(1)));
@@ -152,7 +152,7 @@ describe('a conditional transaction', () => {
     },
   );
 
-  it('C10: is not built on by an ordinary write, which runs after it is decided', async () => {
+  it('is not built on by an ordinary write, which runs after it is decided', async () => {
     const { a, b, world } = await site({ seed: 8 });
     deafen(a);
     await world.until(b.send(coding('other', 'x')));
@@ -166,7 +166,7 @@ describe('a conditional transaction', () => {
     expect([a.read('lists', 'owners'), a.read('tickets', 'mine')]).toEqual([{ owners: ['other'] }, undefined]);
   });
 
-  it('C10: refuses nobody because of a write that turns out void', async () => {
+  it('refuses nobody because of a write that turns out void', async () => {
     const { a, b, world } = await site({ seed: 9 });
     deafen(a);
     await world.until(b.send(coding('other', 'y')));
@@ -180,7 +180,7 @@ describe('a conditional transaction', () => {
     expect(a.read('codes', 'x')).toEqual({ ticket: 'mine' });
   });
 
-  it('C10: goes to the log in one append with those that build on it', async () => {
+  it('goes to the log in one append with those that build on it', async () => {
     const { a, world } = await site({ seed: 30 });
     const { appends } = a.replica.counters;
 
@@ -192,7 +192,7 @@ describe('a conditional transaction', () => {
   it.each([
     ['as near', [0.2, 2]],
     ['thirty times as far', [30, 35]],
-  ] as const)('C9: gets its turn at a sequence from a replica %s as its busy peer', async (_, delay) => {
+  ] as const)('gets its turn at a sequence from a replica %s as its busy peer', async (_, delay) => {
     const { a, b, world, settle } = await site({ seed: 11 });
     Object.assign(a.machine.link.conditions, { latency: delay, messageDelay: delay });
     const taken = new Map([a, b].map((replica) => [replica, 0]));
@@ -211,7 +211,7 @@ describe('a conditional transaction', () => {
     expect(tickets).toBeLessThan(500);
   });
 
-  it('C9: gives up if ordinary writes keep changing what it requires', async () => {
+  it('gives up if ordinary writes keep changing what it requires', async () => {
     const { a, b, world } = await site({ seed: 12 });
     Object.assign(a.machine.link.conditions, { latency: [300, 300], lostMessages: 1 });
     let isAnswered = false;

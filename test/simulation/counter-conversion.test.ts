@@ -12,7 +12,7 @@ async function siteWithTen(wasCounter = false) {
   return site;
 }
 
-it.each([false, true])('M21: two replicas that convert at once lose no increment (over a counter: %s)', async (was) => {
+it.each([false, true])('two replicas that convert at once lose no increment (over a counter: %s)', async (was) => {
   const { a, b, world, outcome } = await siteWithTen(was);
 
   await world.until(Promise.all([a.send(counting(1)), b.send(counting(2)), a.send(counting(4))]));
@@ -20,7 +20,7 @@ it.each([false, true])('M21: two replicas that convert at once lose no increment
   expect(await outcome()).toEqual([{ stock: 17 }, []]);
 });
 
-it.each(['a', 'b'] as const)('M21: a conversion at %s does not undo a number that is set meanwhile', async (at) => {
+it.each(['a', 'b'] as const)('a conversion at %s does not undo a number that is set meanwhile', async (at) => {
   const site = await siteWithTen();
   const other = site[at === 'a' ? 'b' : 'a'];
 
@@ -31,18 +31,15 @@ it.each(['a', 'b'] as const)('M21: a conversion at %s does not undo a number tha
   expect(await site.outcome()).toEqual([{ stock: 101 }, []]);
 });
 
-it.each([10, 20])(
-  'M21: increments that were made offline add to the number that is there by then, %i',
-  async (stock) => {
-    const { a, b, write, goOffline, arrive, settle, outcome } = await siteWithTen();
-    const [ofAnn, ofBob] = [await goOffline(), await goOffline(bob)];
-    if (stock !== 10) await write(a, plain(stock));
+it.each([10, 20])('increments that were made offline add to the number that is there by then, %i', async (stock) => {
+  const { a, b, write, goOffline, arrive, settle, outcome } = await siteWithTen();
+  const [ofAnn, ofBob] = [await goOffline(), await goOffline(bob)];
+  if (stock !== 10) await write(a, plain(stock));
 
-    await arrive(a, ofAnn, counting(1));
-    await settle();
-    await arrive(b, ofBob, counting(2));
-    await arrive(a, ofAnn, counting(4));
+  await arrive(a, ofAnn, counting(1));
+  await settle();
+  await arrive(b, ofBob, counting(2));
+  await arrive(a, ofAnn, counting(4));
 
-    expect(await outcome()).toEqual([{ stock: stock + 7 }, []]);
-  },
-);
+  expect(await outcome()).toEqual([{ stock: stock + 7 }, []]);
+});

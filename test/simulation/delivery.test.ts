@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { seed as firstSeed, scaled } from '../seed.ts';
 import { runDelivery } from './delivery.ts';
 
-it('O2, O3, O4: a sink gets each transaction that counts, with its values, first in order, whatever fails', async () => {
+it('O3: a sink gets each transaction that counts, with its values, first in order, whatever fails', async () => {
   const sums = { received: 0, repeated: 0, snapshots: 0, healed: 0 };
   for (let seed = firstSeed; seed < firstSeed + scaled(6); seed += 1) {
     const outcome = await runDelivery(seed).catch((cause: unknown) => {

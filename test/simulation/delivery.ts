@@ -148,7 +148,7 @@ const factsOf = (
   { collection, id, kind, before, after }: Omit<EventChange, 'paths' | 'valuesLeftOut'>,
 ) => [transaction, collection, id, kind, before && documentJson(before), after && documentJson(after)];
 
-/** H1. By its index, each replica finds the same versions, and they are the newest changes that the sink has. */
+/** By its index, each replica finds the same versions, and they are the newest changes that the sink has. */
 function checkHistory({ machines }: World): void {
   const replicas = machines.flatMap(({ running }) => running?.replica ?? []);
   for (const { events, versions } of replicas) {

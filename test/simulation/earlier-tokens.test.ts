@@ -87,7 +87,7 @@ describe('the token of an earlier write', () => {
     expect(await outcome()).toEqual([{ title: 'Ann' }, ['new']]);
   });
 
-  it('M35: between two pages of changes covers what the client has, and not what it has yet to get', async () => {
+  it('between two pages of changes covers what the client has, and not what it has yet to get', async () => {
     const { a, world, write, arrive } = await siteWith({ title: 'new' });
     const pageAfter = (after: string | undefined) =>
       world.until(
@@ -105,7 +105,7 @@ describe('the token of an earlier write', () => {
     expect([a.conflicts('issues', 'i'), a.conflicts('issues', 'j')]).toEqual([['Bob'], []]);
   });
 
-  it('M35: between two pages of a first copy covers a row that was sent, and has changed since', async () => {
+  it('between two pages of a first copy covers a row that was sent, and has changed since', async () => {
     const { a, world, write, arrive } = await siteWith({ title: 'new' });
     await write(a, upserting('issues', { _id: 'j' }));
     const first = a.replica.changes({ collection: 'issues', filter: undefined, after: undefined, first: 1 });
@@ -148,7 +148,7 @@ it('W1: a token that is older than the snapshot of its replica still removes wha
   expect(await outcome()).toEqual([{ text: 'Bob' }, []]);
 });
 
-it('M36: takes an earlier write at a replica that is cut off, and keeps it through a crash', async () => {
+it('takes an earlier write at a replica that is cut off, and keeps it through a crash', async () => {
   const { a, b, world, write, goOffline, arrive, outcome } = await siteWith({ title: 'new' });
   const offline = await goOffline();
   await a.cutOff();

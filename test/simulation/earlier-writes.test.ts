@@ -37,13 +37,13 @@ async function merged(issue: object, ofBob: readonly Request[], ofAnn: readonly 
 }
 
 describe('the value of a field', () => {
-  it('W1, W2: is the later edit, with the earlier one beside it, although one replica took both', async () => {
+  it('W1: is the later edit, with the earlier one beside it, although one replica took both', async () => {
     const outcome = await merged({ title: 'new' }, [setting('title', 'Bob')], [setting('title', 'Ann')]);
 
     expect(outcome).toEqual([{ title: 'Bob' }, ['Ann']]);
   });
 
-  it('W2: is the offline edit if that is the later one', async () => {
+  it('is the offline edit if that is the later one', async () => {
     const { a, b, write, arrive, outcome } = await siteWith({ title: 'new' });
     const basedOn = a.replica.token;
     await a.waitFor(await write(b, setting('title', 'Bob')));
@@ -62,7 +62,7 @@ describe('the value of a field', () => {
     expect(stateAt(a).root.map?.get('title')?.registers[0]?.stamp).toMatchObject({ time: 1, isDefault: false });
   });
 
-  it('W2: gets no time that is later than now', async () => {
+  it('gets no time that is later than now', async () => {
     const { a, arrive } = await siteWith({ title: 'new' });
 
     await arrive(a, { basedOn: a.replica.token, writtenAt: 9e12 }, setting('title', 'Ann'));
@@ -80,7 +80,7 @@ describe('the value of a field', () => {
     expect(await outcome()).toEqual([{ title: 'Bob', text: 'Ann' }, ['Ann']]);
   });
 
-  it('M32: is written by UPDATE_DIFFERENT if only an unseen write made it equal', async () => {
+  it('is written by UPDATE_DIFFERENT if only an unseen write made it equal', async () => {
     const { a, goOffline, write, arrive, outcome } = await siteWith({ title: 'new', text: 'same' });
     const offline = await goOffline();
     const sawBob = await write(a, setting('title', 'equal'));
@@ -96,11 +96,11 @@ describe('the value of a field', () => {
     ['text, by a map', { a: 'new' }, setting('a', { b: 1 }), setting('a', 'Ann'), [{ a: { b: 1 } }, ['Ann']]],
     ['a map, by nothing', { a: { b: 1, c: 1 } }, unsetting('a'), setting('a.b', 2), [{ a: { b: 2 } }, []]],
     ['a counter, by text', { stock: 1 }, setting('stock', 'Bob'), counting(2), [{ stock: 3 }, ['Bob']]],
-  ])('M32: is kept if the client saw %s', async (_, issue, ofBob, ofAnn, expected) => {
+  ])('is kept if the client saw %s', async (_, issue, ofBob, ofAnn, expected) => {
     expect(await merged(issue, [ofBob], [ofAnn])).toEqual(expected);
   });
 
-  it('M32: makes a counter of the number that has replaced the one the client saw', async () => {
+  it('makes a counter of the number that has replaced the one the client saw', async () => {
     const toCounter = updating({ kind: 'replaceWithCounter', path: ['n'] }, { kind: 'increment', path: ['n'], by: 1 });
 
     expect(await merged({ n: 5 }, [setting('n', 7)], [toCounter])).toEqual([{ n: 8 }, [7]]);
@@ -124,7 +124,7 @@ describe('the writes of one client', () => {
     expect(await outcome()).toEqual([{ title: 3 }, [2, 1, 0]]);
   });
 
-  it('M30, M31: do not replace later ones if the client is only a subject', async () => {
+  it('M30: do not replace later ones if the client is only a subject', async () => {
     const { a, goOffline, arrive, outcome } = await siteWith({ title: 'new', text: 'new' });
     const [phone, laptop] = [await goOffline(), await goOffline()].map((one) => ({ ...one, isDefaultClient: true }));
     if (!phone || !laptop) throw new Error('there are two devices');
@@ -148,7 +148,7 @@ describe('the writes of one client', () => {
     expect(await outcome()).toEqual([undefined, []]);
   });
 
-  it('M34: are refused beside too many concurrent ones, until the token is newer', async () => {
+  it('are refused beside too many concurrent ones, until the token is newer', async () => {
     const { a, world, outcome } = await siteWith({ title: 'new' });
     const stale = earlierOf({ basedOn: a.replica.token });
     const send = (title: number) => a.sendEarlier(stale, setting('title', title));
@@ -175,7 +175,7 @@ describe('a crowd that was offline', () => {
     return { ...site, basedOn };
   }
 
-  it('M34: counts on one counter, and a removal by the last of them leaves the increments', async () => {
+  it('counts on one counter, and a removal by the last of them leaves the increments', async () => {
     const { a, basedOn, arrive, outcome } = await afterVotes(() => counting(1));
     expect(stateAt(a).root.map?.get('stock')?.counter?.presence).toHaveLength(documentLimits.siblings);
 
@@ -184,7 +184,7 @@ describe('a crowd that was offline', () => {
     expect(await outcome()).toEqual([{ stock: voters.length }, []]);
   });
 
-  it('M34: fills one map that none of them had seen', async () => {
+  it('fills one map that none of them had seen', async () => {
     const { outcome } = await afterVotes((voter) => setting(`votes.${voter}`, true));
 
     const votes = Object.fromEntries(voters.map((voter) => [voter, true]));
@@ -201,11 +201,11 @@ describe('a removal', () => {
     ['of a map', setting('tags.api', true), unsetting('tags'), { title: 'new', tags: { api: true } }],
     ['of a member that was added again', setting('tags.bug', true), unsetting('tags.bug'), issue],
     ['by a new map', setting('tags.api', true), setting('tags', { a: 1 }), { ...issue, tags: { api: true, a: 1 } }],
-  ])('W3: %s takes only what its client had seen', async (_, ofBob, ofAnn, expected) => {
+  ])('%s takes only what its client had seen', async (_, ofBob, ofAnn, expected) => {
     expect(await merged(issue, [ofBob], [ofAnn])).toEqual([expected, []]);
   });
 
-  it('W3: leaves a document that was created anew, or on request a remnant of it', async () => {
+  it('leaves a document that was created anew, or on request a remnant of it', async () => {
     const { a, write, goOffline, arrive } = await siteWith(issue);
     const offline = await goOffline();
     await write(a, removing);
@@ -218,7 +218,7 @@ describe('a removal', () => {
     expect([a.read('issues', 'i'), isRemnant(stateAt(a))]).toEqual([{ title: 'again' }, true]);
   });
 
-  it('M33: leaves the increments that its client had not seen', async () => {
+  it('leaves the increments that its client had not seen', async () => {
     const { a, write, goOffline, arrive, outcome } = await siteWith({ stock: 100 });
     await write(a, counting(5));
     const offline = await goOffline();
@@ -229,7 +229,7 @@ describe('a removal', () => {
     expect(await outcome()).toEqual([{ stock: 3 }, []]);
   });
 
-  it('M33: leaves all increments of such a counter if the replica has forgotten its former totals', async () => {
+  it('leaves all increments of such a counter if the replica has forgotten its former totals', async () => {
     const { a, world, write, goOffline, arrive, outcome } = await siteWith({ stock: 100 });
     await write(a, counting(5), counting(1, 'untouched'));
     const offline = await goOffline();
@@ -250,7 +250,7 @@ describe('a counter that was raised meanwhile', () => {
     ['ignores the number that the client read and wrote back', merging({ stock: 10 }), [{ stock: 13 }, []]],
     ['keeps another number beside it', merging({ stock: 7 }), [{ stock: 13 }, [7]]],
     ['keeps a number that was set beside it', setting('stock', 7), [{ stock: 13 }, [7]]],
-  ])('M33: %s', async (_, ofAnn, expected) => {
+  ])('%s', async (_, ofAnn, expected) => {
     expect(await merged({ stock: 10 }, [counting(3)], [ofAnn])).toEqual(expected);
   });
 });

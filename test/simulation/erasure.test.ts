@@ -15,25 +15,22 @@ const erasing = (collection: string, id: string) => (writer: DocumentWriter) => 
   return [];
 };
 
-it.each([false, true])(
-  'X3, X6: drops a journaled write, and keeps a new document; Redis is wiped: %s',
-  async (isWiped) => {
-    const { a, b, world, settle } = await simulate({ seed: 1 });
-    await b.waitFor(await a.upsert('users', { _id: 'ada', name: 'Lovelace' }));
-    await b.cutOff();
-    await world.until(a.send(erasing('users', 'ada')));
-    await a.upsert('users', { _id: 'ada', title: 'Countess' });
-    await world.until(b.send(upserting('users', { _id: 'ada', name: 'Byron' }), upserting('users', { _id: 'bob' })));
+it.each([false, true])('X3: drops a journaled write, and keeps a new document; Redis is wiped: %s', async (isWiped) => {
+  const { a, b, world, settle } = await simulate({ seed: 1 });
+  await b.waitFor(await a.upsert('users', { _id: 'ada', name: 'Lovelace' }));
+  await b.cutOff();
+  await world.until(a.send(erasing('users', 'ada')));
+  await a.upsert('users', { _id: 'ada', title: 'Countess' });
+  await world.until(b.send(upserting('users', { _id: 'ada', name: 'Byron' }), upserting('users', { _id: 'bob' })));
 
-    if (isWiped) world.rollBack(emptyServer);
-    b.mend();
-    await settle();
+  if (isWiped) world.rollBack(emptyServer);
+  b.mend();
+  await settle();
 
-    for (const one of [a, b, await fresh(world)])
-      expect([one.read('users', 'ada'), one.read('users', 'bob')]).toEqual([{ title: 'Countess' }, {}]);
-    if (!isWiped) expect([...b.replica.erasures.lateWrites.keys()]).toEqual(['e']);
-  },
-);
+  for (const one of [a, b, await fresh(world)])
+    expect([one.read('users', 'ada'), one.read('users', 'bob')]).toEqual([{ title: 'Countess' }, {}]);
+  if (!isWiped) expect([...b.replica.erasures.lateWrites.keys()]).toEqual(['e']);
+});
 
 it('X3: replicas agree that load a snapshot from the midst of erasures', async () => {
   const snapshots = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0, leaseMilliseconds: 500, chunkDocuments: 1 };
@@ -65,7 +62,7 @@ it('X3: replicas agree that load a snapshot from the midst of erasures', async (
   expect(world.server.redis.trimmedUpTo).toBeGreaterThan(0);
 });
 
-it.each([0, 60_000])('X6: knows of a late write after a crash %i ms later', async (milliseconds) => {
+it.each([0, 60_000])('knows of a late write after a crash %i ms later', async (milliseconds) => {
   const { a, b, world, settle, pass } = await simulate({ seed: 2 });
   await b.cutOff();
   await world.until(a.send(erasing('users', 'ada')));

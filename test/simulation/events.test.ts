@@ -32,7 +32,7 @@ async function later(world: World, milliseconds: number): Promise<void> {
 }
 
 describe('an event', () => {
-  it('O2: has the values as they were then, in the order of the log, alike at every replica', async () => {
+  it('has the values as they were then, in the order of the log, alike at every replica', async () => {
     const { a, b, world, settle } = await siteWith(mail, { seed: 1 });
 
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));
@@ -51,7 +51,7 @@ describe('an event', () => {
     expect(storedAt(b)).toEqual(storedAt(a));
   });
 
-  it('O2: is made once its journaled write is in the log, and for one write of a key only', async () => {
+  it('is made once its journaled write is in the log, and for one write of a key only', async () => {
     const { a, b, world, settle } = await siteWith(mail, { seed: 2 });
     const send = async ({ replica }: SimulatedReplica, doors: number) => {
       const transaction = await replica.beginOnce({ key: '1'.repeat(32), fingerprint: '2'.repeat(8) });
@@ -71,7 +71,7 @@ describe('an event', () => {
     expect(linesOf(storedAt(b))).toEqual(['vw created - {"doors":4}', 'bmw created - {}']);
   });
 
-  it('O2: is not made by a transaction whose condition fails in the log', async () => {
+  it('is not made by a transaction whose condition fails in the log', async () => {
     const { a, b, world, settle } = await siteWith({ ...mail, collections: undefined }, { seed: 19 });
     const { position } = world.oracle;
 
@@ -81,7 +81,7 @@ describe('an event', () => {
     expect([world.oracle.position - position, storedAt(a).length]).toEqual([2, 1]);
   });
 
-  it('O2: has the subject of its author, which the log does not get without a sink', async () => {
+  it('has the subject of its author, which the log does not get without a sink', async () => {
     const { a, b, world, settle } = await siteWith(mail, { seed: 18 });
     const writeAsAda = async (_id: string) => {
       const transaction = a.replica.begin();
@@ -99,7 +99,7 @@ describe('an event', () => {
     expect(await writeAsAda('bmw')).toBeUndefined();
   });
 
-  it('O12: says where it has left values out', async () => {
+  it('says where it has left values out', async () => {
     const { a, world } = await siteWith({ ...mail, before: false }, { seed: 3 });
     const text = 'x'.repeat(0.4 * eventLimits.valueBytes);
 
@@ -130,7 +130,7 @@ describe('an event', () => {
 });
 
 describe('a sink', () => {
-  it('O1: gets nothing from before its registration, and all from after it', async () => {
+  it('gets nothing from before its registration, and all from after it', async () => {
     const { a, b, world, settle } = await simulate({ seed: 5 });
     await world.until(a.replica.events.declare([]));
     await insert(a, 'early');
@@ -143,7 +143,7 @@ describe('a sink', () => {
     expect(idsOf(storedAt(a))).toEqual(['late']);
   });
 
-  it('O1: misses no write of a replica that was cut off when it registered the sink', async () => {
+  it('misses no write of a replica that was cut off when it registered the sink', async () => {
     const { a, b, world, settle } = await siteWith(mail, { seed: 16 });
     await b.cutOff();
 
@@ -172,7 +172,7 @@ describe('a sink', () => {
     expect([told, a.replica.status.documentCount]).toEqual([['cars'], 1]);
   });
 
-  it('O2: makes no event by moving its cursor, even if it selects all collections', async () => {
+  it('makes no event by moving its cursor, even if it selects all collections', async () => {
     const { a, world } = await siteWith({ ...mail, collections: undefined }, { seed: 6 });
     const consumer = a.replica.events.consumer('mail');
     await insert(a, 'vw');
@@ -181,7 +181,7 @@ describe('a sink', () => {
     expect(a.replica.events.status('mail')).toMatchObject({ waiting: 0, waitingSince: undefined, storedEvents: 1 });
   });
 
-  it('O4: keeps its cursor and the ids of its events when Redis is wiped', async () => {
+  it('keeps its cursor and the ids of its events when Redis is wiped', async () => {
     const { a, b, world, settle } = await siteWith(mail, { seed: 7, disks: false });
     await insert(a, 'delivered');
     await deliver(world, a.replica.events.consumer('mail'));
@@ -197,7 +197,7 @@ describe('a sink', () => {
     expect(await deliver(world, c.replica.events.consumer('mail'))).toEqual(['waiting']);
   });
 
-  it('O4: skips nothing if healing puts other events before those that it has delivered', async () => {
+  it('skips nothing if healing puts other events before those that it has delivered', async () => {
     const { a, b, world, pass, settle } = await siteWith(mail, { seed: 8 });
     world.split((machine) => machine === b.machine);
     await pass(3_000);
@@ -224,7 +224,7 @@ describe('a sink', () => {
     );
   });
 
-  it('O14: returns to the place of a replay, which a late acknowledgement does not undo', async () => {
+  it('returns to the place of a replay, which a late acknowledgement does not undo', async () => {
     const { a, b, world, pass, settle } = await siteWith(mail, { seed: 9 });
     const consumer = a.replica.events.consumer('mail');
     await insert(a, 'first');
@@ -269,7 +269,7 @@ describe('a sink', () => {
 });
 
 describe('retention', () => {
-  it('O9: drops the oldest events past the limit of bytes, and tells the sink how many it missed', async () => {
+  it('drops the oldest events past the limit of bytes, and tells the sink how many it missed', async () => {
     const { a, world } = await siteWith({ ...mail, keptBytes: 2_500 }, { seed: 12 });
     const consumer = a.replica.events.consumer('mail');
 
@@ -278,7 +278,7 @@ describe('retention', () => {
     expect([await deliver(world, consumer), await deliver(world, consumer)]).toEqual([['gap of 3', '4', '5'], []]);
   });
 
-  it('O9: drops delivered events after a day, and keeps the others', async () => {
+  it('drops delivered events after a day, and keeps the others', async () => {
     const { a, b, world } = await siteWith(mail, { seed: 13 });
     await world.until(a.replica.events.declare([mail, { ...mail, name: 'feed', isPulled: true }]));
     await insert(a, 'delivered');
@@ -292,7 +292,7 @@ describe('retention', () => {
     expect([idsOf(storedAt(b)), idsOf(storedAt(b, 'feed'))]).toEqual([['waiting'], []]);
   });
 
-  it('O13: stores for old and new definitions side by side, and then for those that are left', async () => {
+  it('stores for old and new definitions side by side, and then for those that are left', async () => {
     const { a, b, world, settle } = await simulate({ seed: 14 });
     const older = [mail, { ...mail, name: 'dropped' }];
     await world.until(a.replica.events.declare([{ ...mail, collections: ['boats'] }]));

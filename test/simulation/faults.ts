@@ -298,7 +298,7 @@ export class Faults {
   }
 
   /**
-   * P98. A copy has no clean mark. If the log cannot be rolled back, P9 alone must suffice: then the
+   * A copy has no clean mark. If the log cannot be rolled back, the claim in Redis alone must suffice: then the
    * copy keeps the mark.
    */
   #copyOf(contents: DiskContents): DiskContents {

@@ -1,4 +1,4 @@
-/** What forgetting costs a site that then loses its Redis. docs/internals/forgetting.md. */
+/** What forgetting costs a site that then loses its Redis. */
 import { expect, it } from 'vitest';
 import { forgettingLimits } from '../../common/limits/erasure.ts';
 import { emptyServer } from './server.ts';
@@ -14,7 +14,7 @@ const cases = ['is wiped', 'fails over'].flatMap((fault) =>
   ['runs', 'is cut off', 'is back first'].map((other) => [fault, other]),
 );
 
-it.each(cases)('X31: loses no write if Redis %s after a request, and the other replica %s', async (fault, other) => {
+it.each(cases)('loses no write if Redis %s after a request, and the other replica %s', async (fault, other) => {
   const { a, b, world, settle } = await simulate({ seed: 1 });
   await b.upsert('cars', { _id: 'first' });
   await settle();
@@ -37,7 +37,7 @@ it.each(cases)('X31: loses no write if Redis %s after a request, and the other r
   }
 });
 
-it('X31: a replica keeps its writes, and names the remedy, if two masters have both forgotten', async () => {
+it('a replica keeps its writes, and names the remedy, if two masters have both forgotten', async () => {
   const { a, b, world, settle, pass } = await simulate({ seed: 1 });
   await b.upsert('cars', { _id: 'first' });
   await forget(world, a);
@@ -62,7 +62,7 @@ it('X31: a replica keeps its writes, and names the remedy, if two masters have b
   expect(b.replica.status.problem).toMatch(/stopped taking part.*Export its documents.*repeat.*erasures/);
 });
 
-it('X33: takes a replica for retired that has missed a request for a week', async () => {
+it('takes a replica for retired that has missed a request for a week', async () => {
   const { a, b, world } = await simulate({ seed: 1 });
   const states = () => a.replica.forgetting.status().replicas.map(({ state }) => state);
   await b.upsert('cars', { _id: 'vw' });

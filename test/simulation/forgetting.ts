@@ -23,7 +23,7 @@ export function keepAskingToForget(world: World, left = 4): void {
 
 export async function finishForgetting(world: World): Promise<void> {
   const all = () => world.machines.flatMap(({ serving }) => serving?.replica.forgetting ?? []);
-  // X32. Only a new request makes a healed log forget at once.
+  // Only a new request makes a healed log forget at once.
   await world.until(Promise.resolve(all()[0]?.request()));
   await world.run(() => false, 1_500);
   if (!(await world.run(() => all().every((one) => one.status().isDone), finishMilliseconds)))

@@ -158,7 +158,7 @@ describe('a site whose replicas are upgraded to a version with another format', 
     expect([world.server.redis.format, a.read('cars', 'vw')]).toEqual([baseFormat, { n: 2 }]);
   });
 
-  it('P84: does not start the former version after that, gives the reason, and continues with the others', async () => {
+  it('does not start the former version after that, gives the reason, and continues with the others', async () => {
     const { world, a, b, pass } = await simulate({ seed: 3, reads: presentReads });
     for (const one of [a, b]) await become(world, one, nextReads);
     await pass(70_000);
@@ -179,7 +179,7 @@ describe('a site whose replicas are upgraded to a version with another format', 
     expect(b.read('cars', 'vw')).toEqual({ n: 2 });
   });
 
-  it('P84: takes no writes from a former version that was cut off and unheard, until that is upgraded', async () => {
+  it('takes no writes from a former version that was cut off and unheard, until that is upgraded', async () => {
     const { world, a, b, pass, settle } = await simulate({ seed: 4, reads: presentReads });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', n: 1 }));
     await b.cutOff();

@@ -58,7 +58,7 @@ describe('a log that was rolled back', () => {
     expect([a, b, c].map(({ replica }) => replica.status.problem)).toEqual([undefined, undefined, undefined]);
   });
 
-  it('P42: keeps the other history’s value if a write had not seen it', async () => {
+  it('keeps the other history’s value if a write had not seen it', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 3 });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));
     world.split((machine) => machine === b.machine);
@@ -81,7 +81,7 @@ describe('a log that was rolled back', () => {
     expect([a.read('cars', 'audi'), b.read('cars', 'audi')]).toEqual([{ doors: 2 }, { doors: 2 }]);
   });
 
-  it('P45: is replaced by a replica that cannot append its writes again, if others can', async () => {
+  it('is replaced by a replica that cannot append its writes again, if others can', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 150_215 });
     world.split((machine) => machine === b.machine);
     await a.upsert('cars', { _id: 'vw', doors: 4 });
@@ -121,7 +121,7 @@ describe('a log that was rolled back', () => {
     for (const one of [a, c]) expect(['vw', 'bmw'].map((id) => one.read('cars', id))).toEqual([{ doors: 4 }, {}]);
   });
 
-  it('P42: a write that is appended a second time still overwrites the values that it had seen', async () => {
+  it('a write that is appended a second time still overwrites the values that it had seen', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 20_875, disks: false });
     const c = await fresh(world);
     world.split((machine) => machine === c.machine);
@@ -152,7 +152,7 @@ describe('a log that was rolled back', () => {
     }
   });
 
-  it('P42: writes that were appended to the current log keep their meaning in the log that the healer begins', async () => {
+  it('writes that were appended to the current log keep their meaning in the log that the healer begins', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 10, keepsPrefix: false });
     const c = await fresh(world);
     await c.waitFor(await a.upsert('cars', { _id: 'vw', doors: 1 }));
@@ -193,7 +193,7 @@ describe('a log that was rolled back', () => {
     expect(shown).toEqual([{ doors: 4 }, [3]]);
   });
 
-  it('P50: accepts tokens from before', async () => {
+  it('accepts tokens from before', async () => {
     const { a, b, world, settle } = await simulate({ seed: 4 });
     const token = await a.upsert('cars', { _id: 'vw', doors: 4 });
     await b.waitFor(token);
@@ -206,7 +206,7 @@ describe('a log that was rolled back', () => {
     expect(c.read('cars', 'vw')).toEqual({ doors: 4 });
   });
 
-  it('P50: a token past its end is waited for, and belongs to another history if nobody knew that version', async () => {
+  it('a token past its end is waited for, and belongs to another history if nobody knew that version', async () => {
     const { a, b, world, settle } = await simulate({ seed: 155_801, disks: false });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));
     const saved = world.server.save();
@@ -246,7 +246,7 @@ describe('a log that was rolled back', () => {
 });
 
 describe('a journal', () => {
-  it('P49: is appended to a log that lacks its causal context, and shown once it is overdue', async () => {
+  it('is appended to a log that lacks its causal context, and shown once it is overdue', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 5, keepsPrefix: false });
     await a.waitFor(await b.upsert('cars', { _id: 'vw', doors: 4 }));
     await a.cutOff();
@@ -302,7 +302,7 @@ describe('a journal', () => {
     },
   );
 
-  it('P49: is shown once another replica has appended its causal context', async () => {
+  it('is shown once another replica has appended its causal context', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 6, keepsPrefix: false });
     await a.waitFor(await b.upsert('cars', { _id: 'vw', doors: 4 }));
     await a.cutOff();
@@ -323,7 +323,7 @@ describe('a journal', () => {
     expect([a, b, c].map((one) => one.read('cars', 'vw'))).toEqual([...Array(3)].map(() => ({ doors: 4, make: 'VW' })));
   });
 
-  it('P49: that is shown later does not show documents that were evicted meanwhile, and comes after them in the log', async () => {
+  it('that is shown later does not show documents that were evicted meanwhile, and comes after them in the log', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 2_005_912, keepsPrefix: false });
     const c = await fresh(world);
     await c.waitFor(await a.upsert('cars', { _id: 'vw' }));
@@ -352,7 +352,7 @@ describe('a journal', () => {
 });
 
 describe('incarnations', () => {
-  it('P9: a hundred clean restarts on one disk do not increase their number', async () => {
+  it('a hundred clean restarts on one disk do not increase their number', async () => {
     const { a, world, settle } = await simulate({ seed: 7 });
     await a.upsert('cars', { _id: 'vw' });
     const origins = () => world.oracle.origins.size;
@@ -372,7 +372,7 @@ describe('incarnations', () => {
 });
 
 describe('a machine that is restored to an older state together with its Redis', () => {
-  it('P51: continues under its old name, and loses nothing that it writes then', async () => {
+  it('continues under its old name, and loses nothing that it writes then', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 8 });
     await a.upsert('cars', { _id: 'vw' });
     await settle();

@@ -21,7 +21,7 @@ async function daysLater(world: World, days: number): Promise<void> {
   await world.run(() => false, 181_000);
 }
 
-it('H2: stores little for small writes to a large document, and has each version at a new replica', async () => {
+it('stores little for small writes to a large document, and has each version at a new replica', async () => {
   const snapshots = { snapshotMinimumBytes: 1, chunkDocuments: 20, leaseMilliseconds: 500, newLogKeepMilliseconds: 0 };
   const { a, world, settle } = await siteWith(month, { seed: 2, snapshots });
   const manual = 'x'.repeat(20_000);
@@ -38,7 +38,7 @@ it('H2: stores little for small writes to a large document, and has each version
   expect(c.replica.versions.status()).toEqual(a.replica.versions.status());
 });
 
-it('H4: drops the oldest versions past its bytes, and knows no transaction of which a part is gone', async () => {
+it('drops the oldest versions past its bytes, and knows no transaction of which a part is gone', async () => {
   const { a, world } = await siteWith({ ...month, keptBytes: 3_000 }, { seed: 3 });
   await world.until(a.send(...['a', 'b', 'c', 'd', 'e'].map((_id) => upserting('cars', { _id, doors: 1 }))));
   const [{ transaction = '' } = {}] = a.replica.versions.ofCollection('cars');
@@ -52,7 +52,7 @@ it('H4: drops the oldest versions past its bytes, and knows no transaction of wh
   expect(a.replica.versions.status()?.bytes).toBeLessThanOrEqual(3_000);
 });
 
-it('H4: drops versions after their days, and all of them a day after it was turned off', async () => {
+it('drops versions after their days, and all of them a day after it was turned off', async () => {
   const { a, b, world } = await siteWith(month, { seed: 4 });
   await a.upsert('cars', { _id: 'vw', doors: 1 });
   await daysLater(world, 20);

@@ -32,7 +32,7 @@ function answerOf({ token, write, replay }: Committed, results: readonly Documen
 }
 
 describe('a request with an idempotency key', () => {
-  it('P87: counts once though two replicas carried it out, one of them cut off', async () => {
+  it('counts once though two replicas carried it out, one of them cut off', async () => {
     const { a, b, world, settle } = await simulate({ seed: 1 });
     await a.upsert('cars', { _id: 'vw' });
     await settle();
@@ -72,7 +72,7 @@ describe('a request with an idempotency key', () => {
     expect([a, b].map((one) => one.read('cars', 'vw'))).toEqual([{ n: 111 }, { n: 111 }]);
   });
 
-  it('P89: is carried out once at a time, and the others get its answer', async () => {
+  it('is carried out once at a time, and the others get its answer', async () => {
     const { a, b, world } = await simulate({ seed: 2 });
     await a.upsert('cars', { _id: 'vw' });
     const answers = await world.until(Promise.all([order(a), order(a), order(a)]));
@@ -82,7 +82,7 @@ describe('a request with an idempotency key', () => {
     expect(b.read('cars', 'vw')).toEqual({ n: 1 });
   });
 
-  it('P89: is answered from the journal while the site is away, and after a crash', async () => {
+  it('is answered from the journal while the site is away, and after a crash', async () => {
     const { a, world, settle } = await simulate({ seed: 3 });
     await a.upsert('cars', { _id: 'vw' });
     await a.cutOff();

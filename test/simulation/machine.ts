@@ -56,7 +56,7 @@ export class Machine {
   running: Running | undefined;
   /** P83. The formats that the version of the next process reads. */
   reads: FormatRange = readableFormats;
-  /** P84. The reason why this version does not start in the site. */
+  /** The reason why this version does not start in the site. */
   refusal: string | undefined;
   /** Events that replicas on this machine have shown, and must show again after a restart. */
   shown = new Set<string>();

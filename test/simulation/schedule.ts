@@ -193,7 +193,7 @@ async function checkStored(world: World): Promise<void> {
 /** Far more than a write takes, and far less than a request to a bucket that is slow or silent. */
 const promptMilliseconds = 500;
 
-/** N4. Writes again and again, and expects each answer at once. */
+/** Writes again and again, and expects each answer at once. */
 function probeWrites(world: World): void {
   const machine = world.random.pick(world.machines);
   const running = machine.serving?.replica.status.connected ? machine.serving : undefined;
@@ -283,7 +283,7 @@ async function checkAtRest(world: World): Promise<void> {
       await world.until(
         replica.waitFor(token, 1_000).catch((error: unknown) => {
           const isOfAnother = world.wasRolledBack && error instanceof TokenUnreachableError;
-          // P50. If no replica noticed that the log was rolled back past the token's position, the position may
+          // If no replica noticed that the log was rolled back past the token's position, the position may
           // still be to come.
           const { log, position } = decodeToken(token, 'token');
           const isPastEnd = world.wasRolledBack && log === oracle.log && position > oracle.position;

@@ -183,12 +183,12 @@ describe('random schedules', () => {
     },
   );
 
-  it('P50: do not wait for the token of a repeated write, if it names other writes that were lost with a master', async () => {
+  it('do not wait for the token of a repeated write, if it names other writes that were lost with a master', async () => {
     expect((await runSchedule(62_758, false)).problem).toBeUndefined();
   });
 
   it.each([1_344, 1_395])(
-    'N12: end a slow load from the bucket under writes: seed %i',
+    'end a slow load from the bucket under writes: seed %i',
     { timeout: 180_000 },
     async (seed) => {
       expect((await runSchedule(seed, false)).problem).toBeUndefined();

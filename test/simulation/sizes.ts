@@ -23,7 +23,7 @@ export const sizesOf = (seed: number): Sizes => ({
   timing: {
     // In two of three, entries of more than one or two documents are committed and applied in several turns.
     appliedDocuments: seed % 3 === 0 ? transactionLimits.appliedDocuments : seed % 3,
-    // In three of seven, most swaps of the state have no list of changes (P95).
+    // In three of seven, most swaps of the state have no list of changes.
     swappedDocuments: [0, 0, 5][seed % 7] ?? transactionLimits.swappedDocuments,
   },
   // In three of four, long work pauses after one step or a few.

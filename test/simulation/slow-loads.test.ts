@@ -65,7 +65,7 @@ function expectOneLoad(keys: readonly string[]): void {
   expect(new Set(keys.map((key) => key.split('/').at(-1))).size).toBe(keys.length);
 }
 
-describe('N12: a slow load from the bucket', () => {
+describe('a slow load from the bucket', () => {
   it.each([true, false])('gets each chunk once, and ends while the writes go on (disk: %s)', async (disk) => {
     const { a, world, line, writeUntil, settle } = await busySite();
     const c = new SimulatedReplica(world, world.addMachine({ disk }));

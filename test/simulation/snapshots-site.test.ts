@@ -83,7 +83,7 @@ describe('P29: a replica that starts', () => {
   });
 });
 
-describe('P26 and P27: a generation of many chunks', () => {
+describe('a generation of many chunks', () => {
   it('has all documents that are written, added and removed meanwhile, each in its chunk', async () => {
     for (let seed = 90; seed < 100; seed += 1) {
       const { a, b, world, settle } = await simulate({ seed, snapshots: { ...often, chunkDocuments: 2 } });
@@ -111,7 +111,7 @@ describe('P26 and P27: a generation of many chunks', () => {
   });
 });
 
-describe('P21: a generation of more chunks than are listed at once', () => {
+describe('a generation of more chunks than are listed at once', () => {
   it('is listed with all of them, and deleted with all of them', async () => {
     const { a, world } = await simulate({ seed: 102, snapshots: { ...often, chunkDocuments: 1 } });
     const ids = Array.from({ length: snapshotLimits.chunksListedAtOnce + 1 }, (_, index) => `${index}`);
@@ -128,7 +128,7 @@ describe('P21: a generation of more chunks than are listed at once', () => {
   });
 });
 
-describe('P26: a first generation of large documents', () => {
+describe('a first generation of large documents', () => {
   it('has more chunks than for as many small ones, so that no chunk takes a long turn', async () => {
     const minimum = 4 * snapshotLimits.chunkBytes;
     const { a, world } = await simulate({ seed: 101, snapshots: { ...often, snapshotMinimumBytes: minimum } });
@@ -141,7 +141,7 @@ describe('P26: a first generation of large documents', () => {
   });
 });
 
-describe('P30: an unusable chunk', () => {
+describe('an unusable chunk', () => {
   it('makes a starting replica load the previous generation, and another replica write a new one', async () => {
     const { a, world, settle } = await simulate({ seed: 43, snapshots: often });
     await writeOver(world, a, 2);
@@ -227,7 +227,7 @@ describe('P30: an unusable chunk', () => {
   });
 });
 
-describe('P31: a running replica that the log was trimmed past', () => {
+describe('a running replica that the log was trimmed past', () => {
   async function trimmedPast(seed: number) {
     const site = await simulate({ seed, snapshots: often });
     const { a, b, world } = site;
@@ -308,7 +308,7 @@ describe('P31: a running replica that the log was trimmed past', () => {
   });
 });
 
-describe('P32: the log', () => {
+describe('the log', () => {
   it('stays bounded under any number of writes, and so do the snapshots', async () => {
     const { a, world, settle } = await simulate({ seed: 49, snapshots: { ...often, snapshotMinimumBytes: 5_000 } });
 
@@ -341,7 +341,7 @@ describe('P32: the log', () => {
   });
 });
 
-describe('P19, P21 and P22: a writer that dies', () => {
+describe('a writer that dies', () => {
   it('leaves nothing behind after a death at any step, and another one takes over', async () => {
     for (let calls = 1; calls <= 12; calls += 1) {
       const { a, b, world, settle } = await simulate({

@@ -31,7 +31,7 @@ export interface KeptContents {
   readonly keys: readonly StoredKeyBlock[];
   /** By number. */
   readonly indexRecords: ReadonlyMap<number, Uint8Array>;
-  /** X27. The last request to forget. */
+  /** The last request to forget. */
   readonly forgotten: number;
 }
 
@@ -113,7 +113,7 @@ class SimulatedTable implements DocumentTable {
 
   get(collection: string, id: string): Uint8Array | undefined {
     const state = this.#contents?.documents.get(`${collection} ${id}`)?.state;
-    // P86. As a checksum shows it.
+    // As a checksum shows it.
     if (state?.length === 0) throw new MalformedBytesError(`the state of document ${id} is damaged`);
     return state;
   }

@@ -29,7 +29,7 @@ async function site(seed: number) {
   return { ...simulated, editSince };
 }
 
-it('C24: is decided in the log, although the replica has not heard of the last write', async () => {
+it('is decided in the log, although the replica has not heard of the last write', async () => {
   const { a, b, editSince } = await site(1);
   a.machine.link.conditions.lostMessages = 1;
 
@@ -40,7 +40,7 @@ it('C24: is decided in the log, although the replica has not heard of the last w
   expect(await editSince(a, await b.upsert('cars', { _id: 'vw', doors: 5 }))).toBe('ok');
 });
 
-it('C24: counts a write of its own replica that is not in the log yet', async () => {
+it('counts a write of its own replica that is not in the log yet', async () => {
   const { a, world, editSince } = await site(2);
   const { token } = a.replica;
 
@@ -50,7 +50,7 @@ it('C24: counts a write of its own replica that is not in the log yet', async ()
   await world.until(pending);
 });
 
-it('C24: counts a write of a peer that lies before one that the token names as journaled', async () => {
+it('counts a write of a peer that lies before one that the token names as journaled', async () => {
   const { a, b, settle, editSince } = await site(3);
   await a.cutOff();
   const token = await a.upsert('cars', { _id: 'vw', doors: 4 });
@@ -62,7 +62,7 @@ it('C24: counts a write of a peer that lies before one that the token names as j
   expect(await editSince(a, token)).toBe('PRECONDITION_FAILED');
 });
 
-it('C24: compares tokens and writes across a log that was lost', async () => {
+it('compares tokens and writes across a log that was lost', async () => {
   const { a, b, world, pass, settle, editSince } = await site(4);
   const old = a.replica.token;
 

@@ -164,7 +164,7 @@ export async function readSlowly(world: World, machine: Machine, running: Runnin
       if (before.get(name) !== after.get(name))
         world.violation(machine.name, `a view showed ${name} as ${before.get(name)}, and then as ${after.get(name)}`);
   } catch (error) {
-    // The machine's clock jumped, so that the view expired; or the state was swapped without a list of changes (P95).
+    // The machine's clock jumped, so that the view expired; or the state was swapped without a list of changes.
     const mayBeAbandoned = world.sizes.timing.swappedDocuments < transactionLimits.swappedDocuments;
     const codes = ['HISTORY_UNAVAILABLE', ...(mayBeAbandoned ? ['STORE_UNAVAILABLE'] : [])];
     if (!(error instanceof TidelineError) || !codes.includes(error.code)) throw error;

@@ -32,6 +32,6 @@ it('distinguishes comments from code', () => {
 });
 
 it('reads the names of tests', () => {
-  const text = "describe('M1', () => { it.each([{ run: () => f(1) }])('M2: adds', …); it(`M3: one`, …); });";
-  expect(testNamesIn({ path: 'a.test.ts', text })).toEqual(['M1', 'M2: adds', 'M3: one']);
+  const text = "describe('M1', () => { it.each([{ run: () => f(1) }])('M2: adds', …); it(`one`, …); });";
+  expect(testNamesIn({ path: 'a.test.ts', text })).toEqual(['M1', 'M2: adds', 'one']);
 });

@@ -59,7 +59,7 @@ async function openTeams() {
   return api;
 }
 
-it('D10: a write that fails leaves nothing, and uses no number and no unique value', async () => {
+it('a write that fails leaves nothing, and uses no number and no unique value', async () => {
   await using api = await openTeams();
 
   const outcomes = await api.as(person('ann')).run('mutation { tryEach }');
@@ -72,7 +72,7 @@ it('D10: a write that fails leaves nothing, and uses no number and no unique val
   expect(await api.as(operator).run(tasks)).toEqual({ tasks: { totalCount: 2, nodes } });
 });
 
-it('D10: a transaction whose function throws leaves nothing, and the mutation goes on', async () => {
+it('a transaction whose function throws leaves nothing, and the mutation goes on', async () => {
   await using api = await openTeams();
   const ann = api.as(person('ann'));
 

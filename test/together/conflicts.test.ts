@@ -41,7 +41,7 @@ async function withThreeTypes(): Promise<App> {
 }
 
 describe('the documents with conflicts', () => {
-  it('D1: do not include one whose only concurrent values are of onWrite fields', async () => {
+  it('do not include one whose only concurrent values are of onWrite fields', async () => {
     const app = await openApp();
     await app.bob.write(edit('set: { text: "newer" }'));
     await app.ann.write(edit('set: { title: "old" }'), app.offline);
@@ -51,7 +51,7 @@ describe('the documents with conflicts', () => {
     expect(await app.bob.unsettled('tasks')).toEqual([]);
   });
 
-  it('Q90: are found and counted by an index until they are settled', async () => {
+  it('are found and counted by an index until they are settled', async () => {
     const app = await openApp();
     await app.bob.write(`${edit('set: { title: "newer" }')} ${upsert('tasks', 'team: "red", title: "other"')}`);
     await app.ann.write(edit('set: { title: "old" }'), app.offline);
@@ -66,7 +66,7 @@ describe('the documents with conflicts', () => {
     expect(await found(app, 'tasks')).toEqual(none);
   });
 
-  it('Q90: have an index in a collection without a definition, which leaves out the others', async () => {
+  it('have an index in a collection without a definition, which leaves out the others', async () => {
     const app = await withThreeTypes();
     await app.admin.write(upsert('things', '_id: "b"'));
     const ids = (where: string) => `documents(collection: "things", where: { ${where} }) { nodes { _id } }`;
@@ -110,7 +110,7 @@ describe('the documents with conflicts', () => {
     expect(await found(app, 'tasks')).toEqual(none);
   });
 
-  it('A5: do not include, for a member, one whose conflict is in a field that is hidden from them', async () => {
+  it('do not include, for a member, one whose conflict is in a field that is hidden from them', async () => {
     const { admin, ann, bob, offline } = await openApp();
     await bob.write(edit('set: { secret: "newer" }'));
     await admin.write(edit('set: { secret: "old" }'), offline);
@@ -130,12 +130,12 @@ describe('the documents with conflicts', () => {
     '{ collections { conflictCount } }',
     '{ document(collection: "tasks", id: "t") { isRemnant } }',
     '{ document(collection: "tasks", id: "t") { creators { value } } }',
-  ])('A5: tell a member nothing by %s', async (query) => {
+  ])('tell a member nothing by %s', async (query) => {
     expect((await (await openApp()).bob.post('graphql', { query })).outcome).toBe('FORBIDDEN');
   });
 });
 
-describe('M37: keep', () => {
+describe('keep', () => {
   it.each([
     ['MAP', 'x.n', { n: 3 }],
     ['COUNTER', 'x', 6],

@@ -7,7 +7,7 @@ import { collections, found } from './site.ts';
 const sinks = { history: feed({ collections: ['teams', 'tasks'], before: true, read: signedIn }) };
 
 it.each(['MERGE', 'INSERT_DEFAULT_IF_ABSENT'])(
-  'O33: whoever creates the id of a removed team by %s reads none of its events',
+  'whoever creates the id of a removed team by %s reads none of its events',
   async (strategy) => {
     const site = await openSite(defineCollections(collections, { sinks }));
     const [ann, eve] = [await user('ann'), await user('eve')];

@@ -1,4 +1,4 @@
-/** Unused attachments: docs/internals/unused-attachments.md. The servers live by a clock that the tests move on. */
+/** Unused attachments. The servers live by a clock that the tests move on. */
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -61,7 +61,7 @@ async function unused({ url }: EmbeddedServer): Promise<readonly unknown[]> {
 }
 
 describe('an attachment', () => {
-  it('H5: does not expire while the history has it', async () => {
+  it('does not expire while the history has it', async () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, collector } = site;
@@ -79,7 +79,7 @@ describe('an attachment', () => {
     expect((await put(server, kept.id)).errors).toEqual([]);
   });
 
-  it('U1: stays as long as a document contains it, and is removed with its bytes a month after it has expired', async () => {
+  it('stays as long as a document contains it, and is removed with its bytes a month after it has expired', async () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, collector } = site;
@@ -123,7 +123,7 @@ describe('an attachment', () => {
     expect(collector.counters).toMatchObject({ attachmentsRemoved: 1, blobsDeleted: 1, bytesDeleted: 6 });
   });
 
-  it('U1: stays as long as a conflict of a document contains it', async () => {
+  it('stays as long as a conflict of a document contains it', async () => {
     const clock = new Clock();
     await using redis = await startRedisWithLog({ appendOnly: false });
     await using proxy = await startProxy(redis);
@@ -144,7 +144,7 @@ describe('an attachment', () => {
     expect(await unused(a.server)).toEqual([]);
   });
 
-  it('U2: can be taken again by a document for a week, and then has a whole week again', async () => {
+  it('can be taken again by a document for a week, and then has a whole week again', async () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, collector } = site;
@@ -161,7 +161,7 @@ describe('an attachment', () => {
     expect(await unused(server)).toMatchObject([{ id, hasExpired: false }]);
   });
 
-  it('U3: cannot be put into a document once it has expired, unless it is uploaded again', async () => {
+  it('cannot be put into a document once it has expired, unless it is uploaded again', async () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, collector } = site;
@@ -179,7 +179,7 @@ describe('an attachment', () => {
     expect([await unused(server), await statusOf(server, id)]).toEqual([[], 200]);
   });
 
-  it('U4: outlives its expiry if a replica that was cut off brings a document with it', async () => {
+  it('outlives its expiry if a replica that was cut off brings a document with it', async () => {
     const clock = new Clock();
     await using redis = await startRedisWithLog({ appendOnly: false });
     await using proxy = await startProxy(redis);
@@ -207,7 +207,7 @@ describe('an attachment', () => {
 });
 
 describe('the collector', () => {
-  it('U5: deletes bytes that no attachment has had for a month, and abandoned partials', async () => {
+  it('deletes bytes that no attachment has had for a month, and abandoned partials', async () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, blobs, collector } = site;
@@ -226,7 +226,7 @@ describe('the collector', () => {
     expect(await blobs.size(hash)).toBeUndefined();
   });
 
-  it('U6: decides nothing while documents are evicted on its replica', async () => {
+  it('decides nothing while documents are evicted on its replica', async () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, collector } = site;

@@ -191,7 +191,7 @@ describe('GET /attachments/:id', () => {
   it.each([
     ['0.2.0', { 'if-match': '*' }],
     ['0.3.0 or later', { 'if-match': '*', 'attachment-range': 'bytes=0-9' }],
-  ])('V22: lets no cache store what a device of %s downloads', async (_, headers) => {
+  ])('lets no cache store what a device of %s downloads', async (_, headers) => {
     await using server = await start();
     const url = await server.uploaded(bytes, 'a.png', 'image/png');
 

@@ -125,7 +125,7 @@ describe('attachments of replicas on one Redis', () => {
     await expect.poll(() => states()).toEqual(['NONE', 'NONE']);
   });
 
-  it('T10: are read while they are fetched, but not to the end before their hash is known to be right', async () => {
+  it('are read while they are fetched, but not to the end before their hash is known to be right', async () => {
     await using redis = await startRedis({ appendOnly: false });
     await using atA = await temporaryBlobs();
     await using atB = await temporaryBlobs();
@@ -152,7 +152,7 @@ describe('attachments of replicas on one Redis', () => {
     expect(await buffer(end)).toEqual(Buffer.from(content.subarray(-3)));
   });
 
-  it('T10: give an error to their reader instead of the last byte if they were wrong', async () => {
+  it('give an error to their reader instead of the last byte if they were wrong', async () => {
     await using redis = await startRedis({ appendOnly: false });
     await using atA = await temporaryBlobs();
     await using atB = await temporaryBlobs();
@@ -187,7 +187,7 @@ describe('attachments of replicas on one Redis', () => {
     expect(sha256(await buffer(await b.attachments.open(record)))).toBe(sha256(content));
   });
 
-  it('T6: go on being fetched by the next process where the last one stopped', async () => {
+  it('go on being fetched by the next process where the last one stopped', async () => {
     await using redis = await startRedis({ appendOnly: false });
     await using atA = await temporaryBlobs();
     await using atB = await temporaryBlobs();

@@ -111,7 +111,7 @@ describe('the signature of a URL', () => {
     expect(urls.check(urls.sign(attachment, ada), attachment.id).principal.subject).toBe('ada');
   });
 
-  it('S52: is not sealed for good with the key of a clock that was ahead', async () => {
+  it('is not sealed for good with the key of a clock that was ahead', async () => {
     await using site = await start();
     using opened = await site.openUrls();
     const wrong = opened.keys.newest;

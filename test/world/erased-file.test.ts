@@ -12,7 +12,7 @@ it.each([
   { at: 1, scope: { collection: 'orders' } },
   { at: 1, scope: { collection: 'orders', orderBy: { _id: 'ASC' }, first: 5 } },
 ])(
-  'X50: a device at replica $at reads null for an erased file that replica 1 attached, in $scope',
+  'a device at replica $at reads null for an erased file that replica 1 attached, in $scope',
   async ({ at, scope }) => {
     await using world = await World.open();
     const site = await world.openSite({ settings, replicas: 2 });

@@ -86,7 +86,7 @@ async function disturb(random: Random, server: WorldServer, readers: readonly Re
 }
 
 it.each(Array.from({ length: scaled(4) }, (_, n) => seed + n))(
-  'A49, A50, A51: each member gets exactly the messages of a reader who is alone (seed %i)',
+  'each member gets exactly the messages of a reader who is alone (seed %i)',
   { timeout: 120_000 },
   async (one) => {
     const scenario = scenarioOf(one, true);

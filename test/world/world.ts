@@ -1,4 +1,4 @@
-/** Real servers, spokes and device clients in virtual time: docs/internals/world.md. */
+/** Real servers, spokes and device clients in virtual time: docs/internals/testing.md. */
 import { createHash } from 'node:crypto';
 import type { Server } from 'node:http';
 import type { System } from '../../server/system.ts';

@@ -110,7 +110,7 @@ export interface Blobs {
    * @returns whether there was a blob that is deleted now
    */
   delete(sha256: Sha256, keptBefore?: number): Promise<boolean>;
-  /** X34. Deletes what versioning keeps of a deleted blob, and logs what the provider refuses. */
+  /** Deletes what versioning keeps of a deleted blob, and logs what the provider refuses. */
   deleteOldVersions?(sha256: Sha256): Promise<void>;
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;

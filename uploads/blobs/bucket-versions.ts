@@ -1,5 +1,5 @@
 /**
- * X34. The old versions that a bucket with versioning keeps of deleted and replaced objects. Load it by `import()`.
+ * The old versions that a bucket with versioning keeps of deleted and replaced objects. Load it by `import()`.
  * Source: Amazon S3 API Reference, ListObjectVersions, GetBucketVersioning and GetBucketLifecycleConfiguration.
  */
 

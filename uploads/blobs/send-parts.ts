@@ -86,7 +86,7 @@ async function sendParts(
 }
 
 /**
- * U5. Deletes the parts that stay in a bucket if a process is killed while it sends them.
+ * Deletes the parts that stay in a bucket if a process is killed while it sends them.
  * @param isOwn whether Tideline writes this key
  * @param begunBefore milliseconds since 1970: spares the uploads that began at this time or later
  */

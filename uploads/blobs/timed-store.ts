@@ -3,7 +3,7 @@
  * Only the wait for the store counts, and each piece or report of progress starts it anew.
  *
  * Nothing can take a call back, so it may still end late:
- * - A late `put` stores what its key always has, and the collector deletes it if no attachment has it (U5, X15).
+ * - A late `put` stores what its key always has, and the collector deletes it if no attachment has it.
  * - A late `create` replaces nothing, and is like one whose answer was lost.
  * - A late `delete` of a blob has a notice, which keeps equal uploads away (U7). That of a resumable upload's object
  *   can only make the client begin again.

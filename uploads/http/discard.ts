@@ -1,4 +1,4 @@
-/** X48. `DELETE /attachments/uploads/<attachment>?collection=&id=`: a user gives up a file for an erased document. */
+/** `DELETE /attachments/uploads/<attachment>?collection=&id=`: a user gives up a file for an erased document. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { uploadId } from '../../access/attachments.ts';
@@ -43,7 +43,10 @@ export async function answerDiscard(
   response.writeHead(204).end();
 }
 
-/** X4, X51. If the id has a new document, or no tombstone yet, only the mark of the refusal names the erasure. */
+/**
+ * The erasure for which an upload is given up. If the id has a new document, or no tombstone yet, only the mark that
+ * the refused write left on the upload names it.
+ */
 function erasureOf(
   replica: AttachmentsHandlerOptions['replica'],
   document: DocumentName,

@@ -148,7 +148,7 @@ function partOf(image: Buffer, range: ByteRange | undefined): Readable {
  * The bytes of an id never change, but the permission to read them can. So only private caches may store them, and on a
  * server with rules they must revalidate them each time.
  *
- * V22. A device keeps files in its own storage, which it may encrypt and which it clears when a right ends.
+ * A device keeps files in its own storage, which it may encrypt and which it clears when a right ends.
  * React Native ignores the option `cache` of fetch, so only the response can keep a copy out of the system's cache.
  */
 function cacheControlFor({ headers }: IncomingMessage, isForEverybody: boolean): string {

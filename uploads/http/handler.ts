@@ -23,7 +23,7 @@ export function attachmentsHandler(options: AttachmentsHandlerOptions): Attachme
   const resumable = new ResumableHandler(options);
   const downloads = new DownloadHandler(options);
   const answer: AttachmentsHandler = async (request, response, principal) => {
-    // V62. A proxy's cache may ignore who asks. Only a download allows more, and only to the user's own cache.
+    // A proxy's cache may ignore who asks. Only a download allows more, and only to the user's own cache.
     response.setHeader('Cache-Control', 'no-store');
     const [pathname = ''] = (request.url ?? '').split('?', 1);
     if (pathname === resumablePath || pathname.startsWith(`${resumablePath}/`)) {

@@ -29,7 +29,7 @@ export async function answerList(
   else await pipeline(Readable.from(lines(replica, isUnused ? unusedCollection : attachmentsCollection)), response);
 }
 
-/** X18. The names of files are personal data too. */
+/** A restored site lists no files until it has repeated its erasures: the names of files are personal data too. */
 function checkServing(replica: Pick<Replica, 'read'>): void {
   using view = replica.read();
   const awaited = awaitedErasures(view);

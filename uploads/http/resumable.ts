@@ -74,7 +74,7 @@ export class ResumableHandler {
     await Promise.race([server.handle(request, response), new Promise((closed) => response.once('close', closed))]);
   }
 
-  /** X46. The answer is the same for an unknown attachment and for a hidden one. */
+  /** The answer is the same for an unknown attachment and for a hidden one. */
   #answerErasure(response: ServerResponse, attachment: string): void {
     using view = this.#options.replica.read();
     answerJson(response, 200, { lastErasure: lastErasureOf(view, attachment) });

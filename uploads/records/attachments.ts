@@ -25,7 +25,7 @@ import { isContentType, isFilename } from './names.ts';
 
 export { attachmentsPath, fileUrlMark, isAttachmentId } from '../../common/attachment-names.ts';
 
-/** V62. Repeats a download's `Range`, which a proxy with a cache drops. */
+/** Repeats a download's `Range`, which a proxy with a cache drops. */
 export const rangeHeader = 'attachment-range';
 
 /** The HTTP path for uploads that can be resumed; the URL of each upload is below it. */
@@ -38,7 +38,7 @@ export interface AttachmentRecord {
   readonly sha256: string;
   readonly filename: string | undefined;
   readonly contentType: string;
-  /** V20. The type in the id, if a device made the id and the bytes turned out to have another type. */
+  /** The type in the id, if a device made the id and the bytes turned out to have another type. */
   readonly declaredType?: string;
   readonly metadata: Json;
 }

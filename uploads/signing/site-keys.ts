@@ -66,7 +66,7 @@ export class SiteKeys implements Disposable {
   /** Creates a key whenever the newest one is too old, now and later. Never rejects. */
   async renew(): Promise<void> {
     const { timers, logger } = this.#options;
-    // S52. A key from a clock that was ahead would never grow old.
+    // A key from a clock that was ahead would never grow old.
     const latest = timers.now() + attachmentLimits.siteKeyMilliseconds;
     const newest = this.#keys.find(({ madeAtMilliseconds }) => madeAtMilliseconds <= latest);
     const isOld =

@@ -1,7 +1,8 @@
 /**
  * Flow control of one download: decides which chunks to request, and buffers those that arrived out of order. Pure.
- * T4. Only chunks that begin within some chunks of the next byte to be written are requested or buffered: the window
- *      bounds the memory, however large the content.
+ *
+ * Only chunks that begin within some chunks of the next byte to be written are requested or buffered: the window bounds
+ * the memory, however large the content.
  */
 import type { Chunk } from './messages.ts';
 

@@ -1,12 +1,11 @@
 /**
- * Downloads one content from other replicas. docs/internals/transfer.md has a picture.
- * T4. See chunk-window.ts.
- * T5. See holders.ts. Without any holder, the download asks all replicas again, a limited number of times.
- * T6. Received bytes are kept, in order, in the store's partial: the next fetch, in this process or a later one,
- *      resumes there.
- * T7. The content is a blob only once the hash of the whole is verified. If it is wrong, all bytes are discarded and
- *      fetched again.
- * S21. At a spoke, the hub gives the bytes that no replica gives.
+ * Downloads one content from other replicas. chunk-window.ts decides which chunks to request, and holders.ts from whom.
+ * - Without any holder, the download asks all replicas again, a limited number of times.
+ * - Received bytes are kept, in order, in the store's partial file. The next fetch, in this process or a later one,
+ *   resumes there.
+ * - The content becomes a blob only once the hash of the whole is verified (T7). If it is wrong, all bytes are
+ *   discarded and fetched again.
+ * - At a spoke, the hub gives the bytes that no replica gives (S21).
  */
 
 import { createHash, type Hash } from 'node:crypto';
@@ -27,7 +26,7 @@ export interface Progress {
   readonly downloaded: number;
 }
 
-/** T4. How many chunks may be requested at once, and the pause after each. */
+/** How many chunks may be requested at once, and the pause after each. */
 export interface Pace {
   readonly chunks: number;
   readonly pauseMilliseconds: number;
@@ -88,7 +87,7 @@ export class Download {
     return { [Symbol.dispose]: () => void this.#watchers.delete(changed) };
   }
 
-  /** Resolves once the byte at this offset may be read (T10), or the download has ended. */
+  /** Resolves once the byte at this offset may be read, or the download has ended. */
   beyond(offset: number): Promise<Progress> {
     const isReached = ({ status, downloaded }: Progress) =>
       status !== 'PROGRESS' || (downloaded > offset && offset < this.size - 1);

@@ -1,7 +1,8 @@
 /**
  * Reads the bytes of a content while they are downloaded.
- * T10. Bytes may be read before all are verified, except for the last one: it comes after the hash was right. If the
- *      hash is wrong, the reader gets an error instead, so that nobody takes wrong bytes for the whole.
+ *
+ * Bytes may be read before all are verified, except for the last one: it comes after the hash was right. If the hash is
+ * wrong, the reader gets an error instead, so that nobody takes wrong bytes for the whole.
  */
 import type { Readable } from 'node:stream';
 import { AttachmentUnavailableError } from '../../common/errors.ts';

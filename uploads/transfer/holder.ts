@@ -1,9 +1,9 @@
 /**
  * Serves local contents to other replicas.
- * T3. A chunk is served to any replica that requests it by content and offset; no state is kept per requester. At most
- *      transferLimits.servedAtOnce requests are read and sent at once and transferLimits.servedWaiting wait; more are
- * dropped, as they
- *      will be repeated.
+ *
+ * A chunk is served to any replica that requests it by content and offset; no state is kept per requester. At most
+ * transferLimits.servedAtOnce requests are read and sent at once and transferLimits.servedWaiting wait; more are
+ * dropped, as they will be repeated.
  */
 import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Sha256 } from '../blobs/blobs.ts';

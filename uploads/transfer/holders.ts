@@ -1,9 +1,9 @@
 /**
  * The replicas from which one download requests its chunks. Pure, except for chance.
- * T5. All holders are asked in turn. One that owes chunks for too long, or no longer has the content, is left, and the
- *      others are asked for these chunks.
- * T7. A wrong hash does not say who sent the wrong bytes. So the next attempt asks one holder alone, and if the hash is
- *      wrong again, the download never asks that one again.
+ * - All holders are asked in turn. One that owes chunks for too long, or no longer has the content, is left, and the
+ *   others are asked for these chunks.
+ * - A wrong hash does not say who sent the wrong bytes (T7). So the next attempt asks one holder alone, and if the hash
+ *   is wrong again, the download never asks that one again.
  */
 import type { Wanted } from './chunk-window.ts';
 

@@ -1,9 +1,9 @@
 /**
  * Finds the replicas that have a content.
- * T1. Questions go to all replicas, and those of one moment go together; each replica answers only the asker, also if
- *      it has nothing.
- * T2. "Nobody has it" is certain once every live peer has said so, and is assumed after a timeout. It is not cached;
- *      "somebody has it" is cached for a moment.
+ * - Questions go to all replicas, and those of one moment go together; each replica answers only the asker, also if it
+ *   has nothing.
+ * - "Nobody has it" is certain once every live peer has said so, and is assumed after a timeout. It is not cached;
+ *   "somebody has it" is cached for a moment.
  */
 import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Sha256 } from '../blobs/blobs.ts';

@@ -1,6 +1,6 @@
 /**
- * The wire format of the messages that transfer attachments between replicas. docs/internals/transfer.md, section
- * "Messages".
+ * The wire format of the messages that transfer attachments between replicas. See docs/internals/formats.md, "File
+ * transfer".
  */
 import { crc32 } from 'node:zlib';
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
@@ -170,7 +170,7 @@ class ByteReader {
     return Array.from({ length }, read);
   }
 
-  /** T11. Takes the checksum off the end of the message, and compares it with all before. */
+  /** Takes the checksum off the end of the message, and compares it with all before. */
   takeChecksum(): void {
     const end = this.#buffer.length - checksumBytes;
     const checked = this.#buffer.subarray(0, end);

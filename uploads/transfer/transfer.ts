@@ -1,7 +1,4 @@
-/**
- * Transfers attachments' bytes between replicas: dispatches the messages of the channel and queues downloads.
- * docs/internals/transfer.md.
- */
+/** Transfers attachments' bytes between replicas: dispatches the messages of the channel and queues downloads. */
 import { isUndecodable } from '../../common/errors.ts';
 import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
@@ -61,7 +58,7 @@ export class Transfer {
   }
 
   /**
-   * T8. A fetch belongs to the replica: returns the running one, or starts one. At most transferLimits.transfersAtOnce
+   * A fetch belongs to the replica: returns the running one, or starts one. At most transferLimits.transfersAtOnce
    * run.
    * @param hub is asked for what no replica of the site gives
    * @returns undefined if too many are waiting already
@@ -103,7 +100,10 @@ export class Transfer {
     return download;
   }
 
-  /** T4. The downloads share what they may take from Redis at once: little while others write to the site. */
+  /**
+   * The downloads share what they may take from Redis at once. That is little while the site is written to, because a
+   * chunk delays the appends to the log.
+   */
   #pace(): Pace {
     const { timers, lastWriteAt } = this.#options;
     const isQuiet = timers.now() - (lastWriteAt() ?? 0) >= transferLimits.quietMilliseconds;
@@ -129,7 +129,7 @@ export class Transfer {
     this.#running.set(download, running);
   }
 
-  /** T9. Malformed messages, and those of an unknown format, are counted and dropped. */
+  /** Malformed messages, and those of an unknown format, are counted and dropped. */
   #received(bytes: Uint8Array): void {
     let message: Message;
     try {

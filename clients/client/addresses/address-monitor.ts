@@ -1,4 +1,4 @@
-/** V181. Probes one address of a list, and tells a slow network from a failed one. */
+/** Probes one address of a list, and tells a slow network from a failed one. */
 import { addressLimits } from '../../../common/limits/addresses.ts';
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { SiteReport } from '../../../resolvers/sync/held-part.ts';

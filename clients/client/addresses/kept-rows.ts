@@ -1,4 +1,6 @@
-/** V184. Rewrites the changes of a scope that reaches beyond a spoke, so that the device keeps what the spoke lacks. */
+/**
+ * At a spoke that holds only a part of a scope, rewrites the sync's changes so that the device keeps the other rows.
+ */
 import type { OrderField } from '../../../replica/query/filters/order.ts';
 import { compileCursorOrder, decodeCursor } from '../../../replica/query/pages/cursor.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';

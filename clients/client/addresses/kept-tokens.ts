@@ -1,4 +1,7 @@
-/** V186. Finds the rows of a mutation that the device keeps for its hub, and that are therefore older than its sync. */
+/**
+ * Finds the rows of a mutation that the device got from its hub, and that the spoke does not update. The user saw these
+ * at an older token than the sync's, so the mutation must not overwrite later edits of them.
+ */
 import { documentLimits } from '../../../common/limits/documents.ts';
 import type { LocalRequest, Trial } from '../../device/engine-types.ts';
 import { keyOf } from '../../device/footprint.ts';

@@ -1,4 +1,6 @@
-/** V184, V185. Keeps a user's stored rows at a site that lacks them, and tells when the session needs the hub. */
+/**
+ * Keeps a user's stored rows while the device is at a site that lacks them, and reports when the session needs the hub.
+ */
 import { ignore } from '../../../common/ignore.ts';
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
@@ -101,7 +103,7 @@ export class SiteFollower implements SitePort {
     return result;
   }
 
-  /** V186. The rows that a spoke does not hold stay at the last version of the hub. */
+  /** The rows that a spoke does not hold stay at the last version of the hub. */
   #noteKeptVersion(holding: Holding, formerVersion: string | undefined): void {
     const { copy } = this.#session.store;
     if (holding.kind !== 'spoke') {

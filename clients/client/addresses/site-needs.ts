@@ -1,4 +1,4 @@
-/** V185. Which kind of site the tabs of a device need now, for their screens, scopes and mutations. */
+/** Tracks whether the tabs of a device need the hub or a spoke, for their screens, scopes and mutations. */
 import { addressLimits } from '../../../common/limits/addresses.ts';
 import { newKey } from '../../connection/random.ts';
 import type { RequestError } from '../../connection/request-error.ts';

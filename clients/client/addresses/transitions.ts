@@ -1,5 +1,5 @@
 /**
- * V180. Which address of a list a tab uses. Pure. An address is named by its place in the list.
+ * Which address of a list a tab uses. Pure. An address is named by its place in the list.
  *
  *   starting ──▶ using ◀──────────────▶ searching
  *                 │  ▲   fails / one answers

@@ -1,4 +1,9 @@
-/** What the client must know of a document's text before graphql-js has loaded. It does not check the syntax. */
+/**
+ * What the client must know of a document's text before graphql-js has loaded. It does not check the syntax.
+ *
+ * The first chunk cannot import only the parser. Bundlers assign whole files to chunks, so an import of `graphql`
+ * brings all that the engine uses of it, and no deeper path resolves to the same module in graphql 16 and 17.
+ */
 
 export interface Outline {
   /** The operations and fragments, each with its keyword as `kind`. */

@@ -38,7 +38,7 @@ export interface ClientRequest extends LocalRequest {
 
 /** What only the adapters of the libraries pass. */
 export interface LibraryOptions extends WatchOptions {
-  /** Online, a watch waits for the values that only the server has, as components rely on the schema's types (V87). */
+  /** Online, a watch waits for the values that only the server has, as components rely on the schema's types. */
   readonly awaitsValues?: boolean;
 }
 
@@ -102,7 +102,9 @@ export function requestOf(
   };
 }
 
-/** Asks the server to name each document in a query's result, so that the device can match them with its rows (V84). */
+/**
+ * Asks the server to add each document's id to a query's result, so that the device can match the result with its rows.
+ */
 export function identifying(request: ClientRequest): ClientRequest {
   const { kind, body } = request;
   if (kind !== 'query') return request;

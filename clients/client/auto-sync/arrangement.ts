@@ -1,6 +1,7 @@
 /**
- * Puts needs into scopes (V67). A scope never grows: new members get a new scope, and small scopes are
- * replaced by their union, which begins with their rows (V38). Pure.
+ * Groups the needs of queries into scopes. Pure. A scope never grows, because a changed scope cannot resume from its
+ * token. New members get a new scope, and small scopes are replaced by their union, whose load starts from their rows.
+ *
  * Source: size-tiered compaction, as in log-structured merge trees.
  */
 import { syncLimits } from '../../../common/limits/devices.ts';

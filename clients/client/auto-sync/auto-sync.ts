@@ -1,4 +1,7 @@
-/** Keeps on the device what the app's queries read. docs/internals/auto-sync.md */
+/**
+ * Keeps on the device what the app's queries read. Each tab stores the queries that it uses. The leading tab finds out
+ * which rows each needs, ranks the queries, admits those that fit the budget, and syncs a few scopes for them.
+ */
 
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
 import type { RequestError } from '../../connection/request-error.ts';
@@ -47,7 +50,7 @@ export class AutoSync {
   /** The server's values that are stored for a query. The object is another one after each change. */
   valuesOf: (key: string) => ServerValues | undefined = () => undefined;
   changeListener: (key: string) => void = () => {};
-  /** Undefined until the second chunk has loaded (V98). */
+  /** Undefined until the second chunk has loaded. */
   derived: DerivedScopes | undefined;
   readonly budget: Budget;
   readonly kept: KeptQueries;
@@ -90,7 +93,7 @@ export class AutoSync {
     this.#ended.abort();
   }
 
-  /** Which lists of a query the rows on the device may fill offline, although some rows may be missing (V88). */
+  /** Which lists of a query the rows on the device may fill offline, although some rows may be missing. */
   partialOffline(request: ClientRequest): 'lists' | 'ranges' | false {
     // A write, or a lost connection during a load, may leave a synced query short of rows. Its lists must stay.
     const wasStored = this.queries.get(keyOfQuery(request))?.wasSynced === true;

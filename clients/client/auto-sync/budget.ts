@@ -1,4 +1,4 @@
-/** Decides which kept queries fit the budget (V68). Pure. */
+/** Decides which kept queries fit the budget. Pure. */
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
 import { entryOf } from '../../device/keyed.ts';
 import type { FamilyName, Member } from '../../device/needs/needs.ts';

@@ -1,4 +1,7 @@
-/** Derives the scopes of the kept queries, in rounds of surveys and a plan. It comes with the second chunk (V98). */
+/**
+ * Derives the scopes of the kept queries, in rounds. A round surveys which rows each query needs, and then plans the
+ * scopes. This code is in the second chunk.
+ */
 import { atOnce, type Steps } from '../../../replica/environment/turns.ts';
 import { Lock } from '../../connection/lock.ts';
 import { RequestError } from '../../connection/request-error.ts';
@@ -86,7 +89,7 @@ export class Derivation implements DerivedScopes {
   }
 
   /**
-   * Resolves once the storage has all that the query needs offline, or the device closes (V151).
+   * Resolves once the storage has all that the query needs offline, or the device closes.
    * @throws {RequestError}
    */
   async preload(request: ClientRequest): Promise<void> {
@@ -253,7 +256,9 @@ export class Derivation implements DerivedScopes {
     this.#rounds.run(() => this.#runRound()).catch((error: unknown) => console.error('autoSync:', error));
   }
 
-  /** A round needs a live sync, so nothing expires offline (V68). */
+  /**
+   * Runs one round of planning. It needs a connected sync, so the budget drops no query while the device is offline.
+   */
   async #runRound(): Promise<void> {
     const host = this.#host;
     const { reader } = host;

@@ -1,4 +1,4 @@
-/** Takes members out of derived scopes, with their rows. That needs no server (V72). */
+/** Takes members, such as one chat, out of derived scopes, together with their rows. That works offline. */
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
 import type { FamilyName, Member } from '../../device/needs/needs.ts';
@@ -42,7 +42,10 @@ function narrowTo({ store, shown }: DeviceRows, scope: KeyedScope, staying: Scop
   return narrowScope(store.copy, { ...scope, where, edges: Object.fromEntries(placed) }, isKept);
 }
 
-/** The keys of the scopes that must stay: the newest with each row that a queued mutation reads (V71). */
+/**
+ * The keys of the scopes that must stay because a queued mutation is replayed on their rows: for each row that it
+ * reads, the newest scope with that row.
+ */
 export function scopesOfOutbox({ shown, store }: DeviceRows, scopes: readonly KeyedScope[]): ReadonlySet<unknown> {
   const newestWith = ({ collection, id }: IdRead) =>
     scopes.findLast((scope) => scope.collection === collection && store.copy.has(scope.key, id))?.key;
@@ -88,7 +91,7 @@ export function* evictRow(
   const leaves = (family: FamilyName, member: Member) =>
     leaving.has(family, member) || leaving.has(rangeOf(family)?.whole ?? family, member);
   const readers = [...kept.all.keys()].filter((key) => surveys.known.get(key)?.needs.some(leaves));
-  // A list leaves as a whole, so a queued mutation of another of its rows holds the list (V71).
+  // A list is evicted as a whole, so it must stay if a queued mutation reads another of its rows.
   const leavesToo = (other: IdRead) =>
     holdersOf(rows, other).every((scope) => holders.includes(scope)) &&
     unionOf(membersWith(other)).some((family, member) => leaving.has(family, member));

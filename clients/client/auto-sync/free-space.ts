@@ -1,4 +1,4 @@
-/** Makes room in a full storage by giving up kept queries with their rows. That needs no server (V152). */
+/** Makes room in a full storage by giving up kept queries with their rows. That needs no server. */
 import type { Steps } from '../../../replica/environment/turns.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
 import { needsOf, unionOf } from './arrangement.ts';
@@ -87,7 +87,7 @@ function* dropUnneededRows({ host, kept, surveys }: PlannerOptions, planner: Pla
       needed.addMember(rangeOf(family)?.whole ?? family, member, 0);
     });
   }
-  // The lists with a row that a queued mutation reads must stay (V71).
+  // The lists with a row that a queued mutation reads must stay.
   const { engine } = host.shown;
   for (const need of engine?.rowsOfOutbox().flatMap((row) => engine.membersWith(row)) ?? []) needed.add(need);
   yield* narrow(host, (_, family, member) => needed.has(family, member));

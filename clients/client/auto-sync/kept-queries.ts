@@ -1,4 +1,4 @@
-/** The queries that the device keeps, in the storage and in each tab, and which of them some tab is using (V70). */
+/** The queries that the device keeps, in the storage and in each tab, and which of them some tab is using. */
 import { memoized } from '../../../common/memoized.ts';
 import { sha256Hex } from '../../../common/sha256.ts';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';

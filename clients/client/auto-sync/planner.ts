@@ -1,4 +1,7 @@
-/** Decides, in the leader, which derived scopes the device follows. docs/internals/auto-sync.md */
+/**
+ * Decides, in the leading tab, which derived scopes the device syncs. A device may have 100 scopes, but a thousand
+ * queries, so similar needs share a scope. A replaced scope is dropped only once its successor has loaded.
+ */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import type { RequestError } from '../../connection/request-error.ts';
 import type { FamilyName } from '../../device/needs/needs.ts';

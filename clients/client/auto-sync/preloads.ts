@@ -1,6 +1,6 @@
 /**
- * Remembers which queries the app has preloaded, in the storage and in each tab, and reports those that had to leave
- * (V151). The records are apart from the kept queries, so that they outlast the drop of one.
+ * Remembers which queries the app has preloaded, in the storage and in each tab, and reports those that had to leave.
+ * The records are apart from the kept queries, so that they outlast the drop of one.
  */
 import { ignore } from '../../../common/ignore.ts';
 import { Lock } from '../../connection/lock.ts';

@@ -1,5 +1,5 @@
 /**
- * Lets many ranges share one scope, as the days of a calendar or the tiles of a map must (V150). Each range is a family
+ * Lets many ranges share one scope, as the days of a calendar or the tiles of a map must. Each range is a family
  * of its own, and a device has too few scopes to give one to each. Pure.
  */
 import { queryLimits } from '../../../common/limits/queries.ts';

@@ -1,4 +1,4 @@
-/** Orders the kept queries by their importance. Those at the end are the first to leave the device (V69). Pure. */
+/** Orders the kept queries by their importance. Those at the end are the first to leave the device. Pure. */
 import { Kind, print, visit } from 'graphql';
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
 import { memoized } from '../../../common/memoized.ts';

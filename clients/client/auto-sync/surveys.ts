@@ -1,4 +1,6 @@
-/** Knows what each kept query needs (V65). A survey holds until its rows change, or its scopes come. */
+/**
+ * Caches which rows each kept query needs. A query is surveyed again when its rows change, or its scopes have loaded.
+ */
 import type { Steps } from '../../../replica/environment/turns.ts';
 import { Needs } from '../../device/needs/planned-needs.ts';
 import { type Survey, surveyOf } from '../../device/needs/survey.ts';

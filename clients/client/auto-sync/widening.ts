@@ -1,5 +1,5 @@
 /**
- * Lets many pages of ranges share a scope (V150). A page needs a window, and windows of different ranges cannot share
+ * Lets many pages of ranges share a scope. A page needs a window, and windows of different ranges cannot share
  * one. But all matches of a range answer its page too, and those can. So a device with many such pages syncs their
  * whole ranges. Pure.
  */

@@ -1,6 +1,6 @@
 /**
  * The code of features that many apps do not use. A client loads such a chunk once its options, its site's manifest or
- * its storage show that the feature is used (V200).
+ * its storage show that the feature is used.
  */
 import type { Addresses } from '../addresses/addresses.ts';
 import type { openPasses } from '../passes/passes.ts';

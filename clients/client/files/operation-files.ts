@@ -1,6 +1,6 @@
 /**
- * Ties a device's files to its queued operations. An operation waits until the server has the files that it names, and
- * later operations overtake it only if they are unrelated (V23).
+ * Connects a device's files with its queued operations. An operation waits until the server has the files that it
+ * references, and only unrelated later operations overtake it.
  */
 
 import { ignore } from '../../../common/ignore.ts';
@@ -67,7 +67,7 @@ export class OperationFiles implements Uploads {
   }
 
   /**
-   * Protects the files of lost rows from the clean-up, since a mutation may restore these rows (V54).
+   * Protects the files of lost rows from the clean-up, since a mutation may restore these rows.
    * @param records the files of all lost rows, by id
    */
   keepLost(records: ReadonlyMap<string, RecordFields>): void {

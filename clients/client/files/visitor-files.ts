@@ -1,4 +1,4 @@
-/** Gives a returning user the files of the mutations that failed while they had no token (V26). */
+/** Gives a returning user the files of the mutations that failed while they had no token. */
 import { ignore } from '../../../common/ignore.ts';
 import type { RecordFields } from '../../../uploads/records/attachments.ts';
 import type { GraphQLAnswerError } from '../../connection/request-error.ts';

@@ -1,6 +1,6 @@
 /**
  * Lets the server answer a user's queries before the device can: while the engine's code is on its way to a user who
- * has no store here, and for any user while that code does not load (V191).
+ * has no store here, and for any user while that code does not load.
  *
  * Only the engine can show unsent mutations in a result. So an answer counts only if, once it has arrived, the storage
  * has none of them, and this tab has run none.
@@ -122,7 +122,10 @@ export class EarlyAnswers {
     return { operation, served, result: { ...served, data: withoutIdentities(served.data, query.objectKeys) } };
   }
 
-  /** Calls `device` for each query so far, and later for each answer that is still on its way (V193). */
+  /**
+   * Hands the early queries over to the device: calls `device` for each query so far, and later for each answer that is
+   * still on its way.
+   */
   handOver(device: (read: EarlyRead) => void): void {
     this.#device = device;
     for (const read of this.#reads.values()) device(read);

@@ -1,6 +1,6 @@
 /**
  * At the first start in a browser, the first queries leave before the storage is open, and briefly have the network to
- * themselves. A download saturates a slow network, and each round trip would wait behind it (V192).
+ * themselves. A download saturates a slow network, and each round trip would wait behind it.
  */
 import { ignore } from '../../../common/ignore.ts';
 import { hasLocalStorage } from '../../storage/local-items.ts';

@@ -1,4 +1,4 @@
-/** `fetch` reports no progress of an upload, so a slow mutation looks like a stuck one. The status says so (W57). */
+/** `fetch` reports no progress of an upload, so a slow mutation looks like a stuck one. The status says so. */
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';

@@ -22,7 +22,7 @@ const afterSecondAttempt = (error: unknown, attempt: number) => attempt > 0 && r
 /** Probes the server. A refusal of the user's token counts as offline, since no operation could succeed either. */
 export async function isOnline({ connection, user }: OnlineLink): Promise<boolean> {
   const ended = new AbortController();
-  // On a busy network the probe waits behind other bytes, so only silence ends it early (W50).
+  // On a busy network the probe waits behind other bytes, so it is aborted early only if no bytes arrive at all.
   void connection.watchdog.fallsSilent(ended.signal).then(() => ended.abort());
   const signal = anySignal([ended.signal, timeoutSignal(lineLimits.queueMilliseconds)]);
   const options = { user, signal, isPrompt: true, waiting: raise, failed: afterSecondAttempt };

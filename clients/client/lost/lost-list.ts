@@ -1,7 +1,7 @@
 /**
  * Asks the server which suspects a restore has really lost, and lists these rows for the app in `status.lost`.
  * Lost rows and their files stay until the app dismisses them, or a periodic check finds that they were erased, hidden
- * or written again (V54).
+ * or written again.
  */
 
 import { ignore } from '../../../common/ignore.ts';

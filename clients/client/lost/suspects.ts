@@ -1,6 +1,6 @@
 /**
  * After a restore of the site, finds the rows that a batch drops or changes. These suspects are stored in the batch's
- * transaction, so that no crash loses them before the server has judged them (V51).
+ * transaction, so that no crash loses them before the server has judged them.
  */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import { each, type Steps } from '../../../replica/environment/turns.ts';
@@ -26,7 +26,7 @@ export function* applyKeepingSuspects(batch: SyncBatch, copy: ConfirmedCopy, los
   for (const [collection, { token, rowsById }] of formers) {
     const recounted = new Set(batch.changes.flatMap((change) => change.recounted ?? []));
     const forgetIfSame = (row: SyncRow) => {
-      // Later increments may have brought a counter back to its former value, and so hide a lost one (V52).
+      // Later increments may have brought a counter back to the device's value, and so hide a lost increment.
       if (recounted.has(idOf(row))) return;
       if (sameJson(rowsById.get(idOf(row))?.value, row.value)) rowsById.delete(idOf(row));
     };

@@ -1,5 +1,5 @@
 /**
- * Keeps a row that the device's new site lacks, for as long as an operation of the user changes it (V175):
+ * Keeps a row that the device's new site lacks, for as long as an operation of the user changes it:
  *
  * 1. The link is down. Ann creates an order at the hub, and Bob edits it.
  * 2. Bob moves to the spoke, which has never heard of the order.

@@ -1,4 +1,4 @@
-/** Follows which accepted operations the device's site lacks because only a linked site has them (V171, V172). */
+/** Tracks the accepted operations that the device's current site lacks, because only a linked site has them (V172). */
 import { moveLimits } from '../../../common/limits/moves.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import { type Awaiting, type MoveTracker, siteOf } from '../queue/awaited.ts';

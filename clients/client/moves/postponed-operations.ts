@@ -1,6 +1,6 @@
 /**
- * An operation may need a document that only another site has. It then waits for the link, which can take days. So it
- * steps aside with all that builds on it, and the others pass (V174).
+ * Postpones an operation that needs a document which only another site has. The link between the sites can be down for
+ * days, so unrelated later operations overtake it and all that builds on it.
  */
 import { moveLimits } from '../../../common/limits/moves.ts';
 import { memoized } from '../../../common/memoized.ts';

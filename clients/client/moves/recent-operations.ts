@@ -1,6 +1,6 @@
 /**
  * The last operations that the device's rows include. The next site may lack them, and the device then replays them
- * again (V171). They are stored in the transaction that takes them out of the outbox.
+ * again. They are stored in the transaction that takes them out of the outbox.
  *
  * An operation has the values that it wrote, and a device must forget erased data without being told of the erasure.
  * So an operation is forgotten as soon as one of its rows leaves the device.

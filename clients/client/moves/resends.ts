@@ -1,5 +1,5 @@
 /**
- * Sends an operation that another site has accepted to this site too, if a later one builds on it (V173):
+ * Sends an operation that another site has accepted to this site too, if a later one builds on it:
  *
  * 1. Ann creates a row at the spoke, and moves to the hub while the link is down.
  * 2. She edits or removes that row. The hub would refuse that, as it lacks the row.

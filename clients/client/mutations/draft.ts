@@ -47,8 +47,8 @@ export function seenBy({ request, replaced, basedOn }: Call, trial: Trial, { see
 }
 
 /**
- * A mutation that the site had accepted and then lost may still arrive from a cut-off replica. So an unchanged retry
- * takes its idempotency key, and only one of the two is committed (V40).
+ * Chooses the keys of a mutation. One that the site had accepted and then lost may still arrive from a disconnected
+ * replica. So an unchanged retry reuses its idempotency key, and only one of the two is committed.
  */
 export function keysOf({ key, replaced, request }: Call): Pick<OutboxWrite, 'key' | 'originalKey' | 'generation'> {
   if (replaced?.acceptedAt === undefined) return { key };
@@ -70,7 +70,7 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
   const moment = trial.result.errors ? queue.outbox.moment() : draft.moment;
   const order = queue.outbox.now();
   const awaitedUntil = needsServer(call, trial) && trial.effects ? order + patienceMilliseconds : undefined;
-  // The user may see a row that the device lacks: in an answer of the server, or in a form that is still open (V28).
+  // The user may see a row that the device lacks: in an answer of the server, or in a form that is still open.
   const isUnseen = (row: string) => call.replaced !== undefined || !seen.unsynced.has(row);
   const absent = call.basedOn === undefined ? trial.rows?.absent.filter(isUnseen) : [];
   const rows = trial.rows && { ...trial.rows, absent: absent ?? [] };
@@ -107,7 +107,7 @@ export function waitOf(call: Call, { trial }: Draft, { store }: MutationSession)
   const { data, missing } = hasData ? { data: trial.result.data, missing: trial.holes } : nullsFor(call.request);
   const extensions = {
     ...trial.result.extensions,
-    // Until the server names the transaction, `undo` takes this alias (V31).
+    // The transaction has no id before its commit, so `undo` takes this alias (V31).
     ...(store.copy.manifest?.manifest.canUndo && { causality: { transaction: aliasPrefix + originalKey } }),
     ...((waitFor === 'server' || missing) && { pending: true }),
     ...(missing && { missing }),
@@ -116,7 +116,7 @@ export function waitOf(call: Call, { trial }: Draft, { store }: MutationSession)
   return {
     guess: resultFrom('device', { data, extensions }),
     until: needsServer(call, trial) ? limit : 'stored',
-    // The caller may have left the page when its refusal arrives, and the client cannot tell (V94).
+    // The caller may have left the page when its refusal arrives, and the client cannot tell.
     listsRefusal: replaced !== undefined || listRefusals,
   };
 }

@@ -1,4 +1,4 @@
-/** C31. Gives a mutation reserved numbers from the blocks in the storage, and has the server refill these. */
+/** Gives a mutation reserved numbers from the blocks in the storage, and has the server refill these. */
 import { reserveLimits } from '../../../common/limits/unique-values.ts';
 import { reserveDocument } from '../../../common/sync-documents.ts';
 import { type NumberedRow, sequenceName } from '../../../resolvers/constraints/reserved-numbers.ts';

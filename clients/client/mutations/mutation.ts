@@ -345,7 +345,7 @@ export class Mutation {
     const { session } = this.#device;
     const { queue } = session;
     const { key } = this.#call;
-    // Another tab may have cancelled and deleted the mutation, and then it must not be repeated (W55).
+    // Another tab may have cancelled and deleted the mutation, and then it must not be repeated.
     const mayBeCancelled = !isCommitted && !session.signal.aborted;
     if (mayBeCancelled && (await queue.store.hasReceipt(receiptOfCancelled(key)))) return { kind: 'cancelled' };
     // Only the leader gets the server's answer.

@@ -1,4 +1,4 @@
-/** C31. The numbers that a device holds in one sequence, as all its tabs find them in the storage. */
+/** The numbers that a device holds in one sequence, as all its tabs find them in the storage. */
 
 export interface TakenNumber {
   readonly number: number;

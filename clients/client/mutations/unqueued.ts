@@ -69,7 +69,7 @@ export class Place {
 
 /**
  * The body of an ordinary online mutation. It replaces whatever the server has, unless the app has passed `basedOn`.
- * @param client the server lets a write replace all earlier ones under this name, even unseen ones (W10)
+ * @param client the server lets a write replace all earlier ones under this name, even unseen ones
  */
 export function plainBodyOf(call: Call, session: MutationSession | undefined, client: string): Call['request']['body'] {
   const { request, basedOn, seed, replaced } = call;

@@ -1,4 +1,4 @@
-/** The list `status.unsent`. An entry stays the same object until its error changes, which spares renders (W54). */
+/** The list `status.unsent`. An entry stays the same object until its error changes, which spares renders. */
 import { getOperationAST } from 'graphql';
 import { ignore } from '../../../common/ignore.ts';
 import { RequestError, temporaryErrors } from '../../connection/request-error.ts';
@@ -25,7 +25,9 @@ const undecided =
 
 const blockageCodes: ReadonlySet<unknown> = new Set(['REQUEST_BLOCKED', overdueCode]);
 
-/** Why a mutation holds up the outbox. Tabs that do not send learn it only from the stored record (W53, W57). */
+/**
+ * The errors that explain why a mutation holds up the outbox. Tabs that do not send learn them from the stored record.
+ */
 function obstacleOf({ errors, lastErrors }: OutboxWrite): OutboxWrite['errors'] {
   return errors ?? (blockageCodes.has(lastErrors?.[0]?.extensions?.code) ? lastErrors : undefined);
 }
@@ -152,7 +154,7 @@ export class UnsentList {
 
   #storeMarks(keys: readonly string[]): Promise<unknown> {
     this.#marking = undefined;
-    // Only this tab's copy knows of an attempt that was made while the storage failed (W35).
+    // Only this tab's copy knows of an attempt that was made while the storage failed.
     const latest = (stored: OutboxWrite) =>
       isUntried(stored) ? (this.#store.writes.get(stored.key) ?? stored) : stored;
     const mark = (writes: readonly OutboxWrite[]) =>

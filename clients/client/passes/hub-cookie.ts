@@ -1,4 +1,4 @@
-/** S78. The cookie belongs to the hub's origin, so a device at a spoke asks the hub whose it is. */
+/** The cookie belongs to the hub's origin, so a device at a spoke asks the hub whose it is. */
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { CookieFollower } from '../../connection/cookies.ts';
 

@@ -1,4 +1,4 @@
-/** S74, S78. What a device asks its hub about passes, directly or through a spoke. No function rejects. */
+/** What a device asks its hub about passes, directly or through a spoke. No function rejects. */
 import { cookieUserHeader, isCookieAuthorization } from '../../../common/cookie-user.ts';
 import { passLimits } from '../../../common/limits/passes.ts';
 import { type PassAnswer, passPath } from '../../../common/passes.ts';

@@ -1,6 +1,7 @@
 /**
- * S77. Keeps the user of a pass signed in while the app's `accessToken` throws or hangs. A result is always believed,
- * also a late one, and no token is a sign-out.
+ * Keeps the user of an offline pass signed in while the app's `accessToken` throws or hangs, as it does when the
+ * identity provider is unreachable. A result always counts, even a late one, and a result without a token is a
+ * sign-out.
  */
 import { passLimits } from '../../../common/limits/passes.ts';
 import { raise } from '../../connection/request-error.ts';

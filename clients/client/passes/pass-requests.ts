@@ -1,5 +1,5 @@
 /**
- * S76. Chooses between the app's token and the pass. The token comes first, and the pass follows when a spoke has
+ * Chooses between the app's token and the pass. The token comes first, and the pass follows when a spoke has
  * refused it. So the choice needs no clock, which may be wrong on a device.
  */
 import { isCookieAuthorization } from '../../../common/cookie-user.ts';

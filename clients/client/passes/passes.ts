@@ -1,4 +1,4 @@
-/** A device's offline passes: it fetches, stores and uses them by itself. docs/internals/offline-passes.md */
+/** A device's offline passes: it fetches, stores and uses them by itself. */
 import { cookieAuthorization, cookieUserOf, isCookieAuthorization, noCookieUser } from '../../../common/cookie-user.ts';
 import { ignore } from '../../../common/ignore.ts';
 import { passLimits } from '../../../common/limits/passes.ts';

@@ -1,4 +1,8 @@
-/** S74. Decides when a tab asks for a pass: at its start, at intervals, and when the claims of its user change. */
+/**
+ * Decides when a tab asks for a pass: at its start, at intervals, and when the claims of its user change.
+ *
+ * A pass is renewed early in its life, so that it has nearly all of it left when an outage begins.
+ */
 import { passLimits } from '../../../common/limits/passes.ts';
 import { claimsOf } from '../../connection/users.ts';
 import type { PassOutcome } from './hub-questions.ts';

@@ -1,4 +1,4 @@
-/** What the parts that deal with a move to a linked site share. docs/internals/device-moves.md */
+/** Types and helpers for a device that has moved to a linked site, which may lack its accepted operations (V172). */
 import { decodeToken } from '../../../replica/names/causality-token.ts';
 import { isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
 import type { OperationQueue, OperationWrite } from './operation-queue.ts';

@@ -1,5 +1,5 @@
 /**
- * Removes the operations that the app has cancelled (W55). Any tab marks them, and the leader does the rest.
+ * Removes the operations that the app has cancelled. Any tab marks them, and the leader does the rest.
  * An operation that was sent may still arrive. So the leader first sends a _fence_: an empty mutation under the same
  * idempotency key. The server commits only one of the two.
  *
@@ -51,7 +51,8 @@ export class Cancellations {
 
   async #delete(keys: readonly string[]): Promise<void> {
     const { store } = this.#queue;
-    // The refusals of the dependents are stored first, because nothing else would tell a later page of them (V24).
+    // The refusals of dependent operations must be stored first. After a reload, nothing else would show that they
+    // depend on the cancelled one.
     await store.saved();
     if (!this.#signal.aborted && store.error.get() === undefined)
       await store.removeWithReceipts(keys, receiptOfCancelled);

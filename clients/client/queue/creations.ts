@@ -1,6 +1,6 @@
 /**
  * Tracks which operations depend on a queued creation with an id that the app chose. If the creation is refused, its
- * dependents are refused too: the id may belong to somebody else's document, which they would then change (V24).
+ * dependents are refused too: the id may belong to somebody else's document, which they would then change.
  */
 import { finalErrors, RequestError } from '../../connection/request-error.ts';
 import { isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';

@@ -1,4 +1,4 @@
-/** A refused write to an erased document stays listed, but the device must not keep the erased values (X45). */
+/** A refused write to an erased document stays listed, but the device must not keep the erased values. */
 
 import { getOperationAST, Kind, valueFromASTUntyped } from 'graphql';
 import { isErasedIn } from '../../connection/refused-writes.ts';

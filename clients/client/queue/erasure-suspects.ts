@@ -1,4 +1,4 @@
-/** Finds the documents whose erasure may have caused a refusal, so that the device can drop their files (X48). */
+/** Finds the documents whose erasure may have caused a refusal, so that the device can drop their files. */
 import type { DocumentName } from '../../../replica/crdt/delta.ts';
 import { erasureIn } from '../../connection/refused-writes.ts';
 import type { OperationWrite } from './operation-queue.ts';

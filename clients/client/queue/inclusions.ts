@@ -1,5 +1,5 @@
 /**
- * Learns which operations the synced rows include, so that the device stops replaying them (V3). The server reports
+ * Learns which operations the synced rows include, so that the device stops replaying them. The server reports
  * those that arrive while the sync is open, and looks up the earlier ones when it opens. It would miss an operation
  * that is made and sent during the opening, so the outbox is held back for that time.
  */
@@ -29,7 +29,10 @@ const lossErrors = finalErrors(
   'the site had accepted this mutation but cannot confirm it, as after a restore: look at the data before you retry',
 );
 
-/** V39. A replica that is cut off may still have the operation, so the code is that of an open outcome. */
+/**
+ * Marks an accepted operation as lost (V39). A disconnected replica may still have it, so the error reports an unknown
+ * outcome.
+ */
 const lostBySite = (write: OutboxWrite): OutboxWrite => ({ ...write, state: 'refused', errors: lossErrors });
 
 const asAwaited = (write: OutboxWrite): OutboxWrite => ({ ...write, awaitedSince: Date.now() });
@@ -53,11 +56,11 @@ export class Inclusions {
   #answered: readonly AnsweredWrite[] = [];
   /** The tokens whose history the site has lost. */
   #unreachable: SyncEvent['unreachable'];
-  /** The tokens whose writes only a linked site has so far (V170). */
+  /** The tokens of the accepted operations that only a linked site has so far. */
   #awaitedTokens: ReadonlySet<string> = new Set();
   /** The outbox's token when the sync was asked for, until the first whole version. */
   #tokenAtOpening: string | undefined;
-  /** True from giving up the stored version until the next whole one, which may take several requests (V9). */
+  /** True from when the device gives up its stored version as lost (V9) until the next complete version has arrived. */
   #startsOver = false;
   #hold = holdMilliseconds;
   #release = () => {};
@@ -170,8 +173,9 @@ export class Inclusions {
   }
 
   /**
-   * V39. A linked site may not name the key of an operation that it has. A site that has forgotten a key still has the
-   * operation while it keeps the same log.
+   * Decides whether the site has an accepted operation whose key it did not report (V39). A site may not know the key
+   * of an operation that it got from a linked site. A site that has forgotten a key still has the operation, as long as
+   * it has the same log.
    */
   #fateOf({ write, token }: AnsweredWrite, version: string, isExpired: boolean): Fate {
     if (this.#startsOver) return 'lost';

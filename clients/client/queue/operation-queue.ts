@@ -1,6 +1,6 @@
 /**
  * Sends one user's stored mutations through the connection's outbox. Each is one transaction, they reach the server in
- * their order, and a backlog shares requests (V5). Only a mutation that waits for an upload can be overtaken (V23).
+ * their order, and a backlog shares requests (V5). Only a mutation that waits for an upload can be overtaken.
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { lineLimits } from '../../../common/limits/lines.ts';
@@ -32,7 +32,7 @@ export interface OperationBody extends RequestBody {
 /** The cast is safe, because `OperationQueue.writeOf` makes all writes in the device's store. */
 export const operationIn = ({ request }: OutboxWrite) => request?.body as OperationBody;
 
-/** These members decide which operations may overtake one that waits for an upload (V23) or a linked site (V174). */
+/** These members decide which operations may overtake one that waits for an upload or a linked site. */
 export interface FileUse extends Pick<QueuedOperation, 'files'> {
   readonly footprint?: Footprint | undefined;
   /** Set if the operation has no footprint because it has changed nothing on the device. */
@@ -92,7 +92,7 @@ export class OperationQueue implements WriteSource {
   /** The token of the last commit. It is stored when an operation leaves the outbox. */
   lastAnswer: LastAnswer | undefined;
   uploads: Uploads | undefined;
-  /** The operations that wait for a linked site (V174). */
+  /** The operations that wait for a linked site. */
   postponed: Pick<Uploads, 'isAside'> | undefined;
   readonly creations: Creations;
   readonly customMutations: ReadonlySet<string>;
@@ -137,7 +137,7 @@ export class OperationQueue implements WriteSource {
     if (this.creations.notice(changes) && this.isReady()) this.#refuseDependents();
   }
 
-  /** Refuses the operations that need a document whose creation was refused (V24). @returns whether there were any */
+  /** Refuses the operations that need a document whose creation was refused. @returns whether there were any */
   #refuseDependents(): boolean {
     const dependents = this.creations.takeDependents();
     this.store.put(dependents.flatMap(([write, error]) => judged(write, { kind: 'refused', error }) ?? []));
@@ -179,7 +179,7 @@ export class OperationQueue implements WriteSource {
     if (error !== undefined) this.#storeError(error);
   }
 
-  /** Stores the error with the operation that is being sent, so that other tabs and later pages show it (W54). */
+  /** Stores the error with the operation that is being sent, so that other tabs and later pages show it. */
   #storeError({ errors }: RequestError): void {
     const write = this.store.writes.get(this.#turnKey);
     if (write === undefined || write.lastErrors?.[0]?.message === errors[0]?.message) return;
@@ -275,7 +275,7 @@ export class OperationQueue implements WriteSource {
     if (this.#failedKey === undefined)
       this.#batchLength = Math.min(shortBatch * this.#batchLength, syncLimits.batchedOperations);
     else if (batch.length > shortBatch) this.#batchLength = shortBatch;
-    // The last token stands for the whole batch, so a sync has few tokens to check for lost writes (V39).
+    // The last answer's token includes the whole batch, so a sync has few tokens to check for lost writes (V39).
     const token = answers[taken.length - 1]?.extensions?.causality?.token;
     const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token });
     await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });

@@ -34,7 +34,7 @@ export interface CatchUpsOptions {
 }
 
 export class CatchUps {
-  /** Is set before the first reader opens, as its code is in the second chunk (V98). @see catchUpAsLeader */
+  /** Set before the first sync opens, because its code is in the second chunk. @see catchUpAsLeader */
   asLeader: ((own: SyncReader, after: string | undefined, signal: AbortSignal) => Promise<boolean>) | undefined;
   readonly #options: CatchUpsOptions;
   /** The catch-ups under way, by their id, each with the token that it waits for. */

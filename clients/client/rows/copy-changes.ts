@@ -1,4 +1,4 @@
-/** Applies the sync's batches to the confirmed copy. Only the sync needs this, so it is in the second chunk (V98). */
+/** Applies the sync's batches to the confirmed copy. Only the sync needs this, so it is in the second chunk. */
 
 import { each, mapped, type Steps } from '../../../replica/environment/turns.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';
@@ -29,7 +29,7 @@ export function* applyBatch(copy: ConfirmedCopy, batch: SyncBatch): Steps<void> 
   copy.syncedAt = batch.syncedAt ?? copy.syncedAt;
 }
 
-/** Gives the scope with the same key a narrower filter, and drops the rows that no longer match (V72). */
+/** Gives the scope with the same key a narrower filter, and drops the rows that no longer match. */
 export function* narrowScope(copy: ConfirmedCopy, scope: KeyedScope, isKept: (row: SyncRow) => boolean): Steps<void> {
   const removed: string[] = [];
   yield* each(copy.rowsOf(scope.key), (row) => isKept(row) || removed.push(idOf(row)), rowsPerStep);

@@ -39,7 +39,7 @@ export interface DeviceStoreOptions {
   full(): void;
 }
 
-/** A batch of the sync brings the function that applies it, because that code is in the second chunk (V98). */
+/** A batch of the sync brings the function that applies it, because that code is in the second chunk. */
 export interface ArrivedBatch {
   /** The keys of the operations that the batch includes. */
   readonly included: readonly string[];
@@ -190,8 +190,9 @@ export class DeviceStore {
   }
 
   /**
-   * Changes the scopes of the copy without the server, and has the sync begin again from it (V72).
-   * @param change runs until it changes nothing, as another tab's commit may undo it @returns its last result
+   * Changes the scopes of the stored rows without the server, and restarts the sync from the result.
+   * @param change runs until it changes nothing, because another tab's commit may undo it
+   * @returns its last result
    */
   async reshape<Result>(change: () => Steps<Result>): Promise<Result | undefined> {
     let result: Result | undefined;

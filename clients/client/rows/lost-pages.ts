@@ -1,6 +1,6 @@
 /**
  * When a site is restored from a backup, the sync drops or changes the device's newer rows. The device keeps their
- * former values in pages. They are suspects until the server has judged whether the restore lost them (V51).
+ * former values in pages. They are suspects until the server has judged whether the restore lost them.
  */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import type { Loss } from '../../../common/loss-verdicts.ts';

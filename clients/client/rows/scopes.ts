@@ -13,9 +13,9 @@ export type ScopeName = string;
 export interface KeyedScope extends LoadedScope {
   /** Identifies one load of the scope. After an eviction, the scope comes back under another key. */
   readonly key: string;
-  /** V184. Whether the rows are of a spoke's own collection, which the hub does not have. */
+  /** Whether the rows are of a spoke's own collection, which the hub does not have. */
   readonly isLocal?: boolean | undefined;
-  /** V186. While the device syncs at a spoke: the hub's token of the rows that the spoke does not hold. */
+  /** While the device syncs at a spoke: the hub's token at which the rows that the spoke lacks were last synced. */
   readonly keptAt?: string | undefined;
 }
 
@@ -108,7 +108,7 @@ export class WantedScopes {
     return [...this.#sizes];
   }
 
-  /** A window never shrinks: it keeps its size until the tab closes, or the app evicts it (V19). */
+  /** A window never shrinks: it keeps its size until the tab closes, or the app evicts it. */
   grow(sizes: WindowSizes): void {
     for (const [name, size] of sizes) this.#sizes.set(name, Math.max(size, this.#sizes.get(name) ?? 0));
   }

@@ -83,12 +83,12 @@ function* fill(engine: Engine, rows: Iterable<RowUpdate>): Steps<void> {
 export class ShownState {
   /** Undefined until the device has a manifest. */
   engine: Engine | undefined;
-  /** The token of the rows that are shown. A write is based on these, not on rows that have merely arrived (W9). */
+  /** The token of the rows that are shown. A write is based on these, not on rows that have merely arrived. */
   basedOn: string = nothingSeen;
   scopes: readonly KeyedScope[] = [];
   /**
    * True while the watches are told of a new operation. They may then show a result that lacks some values at once, so
-   * that the user sees their own write (V87).
+   * that the user sees their own write.
    */
   isShowingWrite = false;
   readonly files = new ShownFiles();
@@ -120,8 +120,8 @@ export class ShownState {
   }
 
   /**
-   * Shows a new version of the copy, in steps. The former version answers reads and takes mutations until the last step
-   * (V58). The copy must not change meanwhile.
+   * Shows a new version of the copy, in steps. The former version answers reads and takes mutations until the last
+   * step. The copy must not change meanwhile.
    * @param writes the writes that the copy does not include
    * @returns the confirmed rows that have changed
    */

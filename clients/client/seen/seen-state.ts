@@ -56,7 +56,7 @@ function partlySynced(scopes: readonly KeyedScope[]): ReadonlySet<string> {
 export class SeenState {
   /** The answers that live queries show now. Such an answer stays true until its query gets a patch. */
   readonly liveAnswers = new Set<ServerAnswer>();
-  /** V186. With a list of addresses: the rows of a mutation that are older than the sync, each with its token. */
+  /** With a list of addresses: the rows of a mutation that are older than the sync, each with its token. */
   keptRowsOf: ((request: LocalRequest, trial: Trial) => Iterable<readonly [row: string, token: string]>) | undefined;
   readonly #shown: ShownState;
   readonly #lastWriteToken: () => string | undefined;

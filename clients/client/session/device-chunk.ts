@@ -1,6 +1,6 @@
 /**
  * The code with which a device reads and writes its stored documents: the engine, the outbox, and graphql-js. With
- * early.ts, a bundler makes it a chunk of its own, for which a first visit does not wait (V190).
+ * early.ts, a bundler makes it a chunk of its own, for which a first visit does not wait.
  */
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { Outbox } from '../../outbox/outbox.ts';

@@ -1,4 +1,4 @@
-/** Waits for the chunk with the engine, and tries again while it does not load (V190). */
+/** Waits for the chunk with the engine, and tries again while it does not load. */
 import { ignore } from '../../../common/ignore.ts';
 import { Lock } from '../../connection/lock.ts';
 import { loadErrorOf, type RequestError } from '../../connection/request-error.ts';

@@ -1,5 +1,5 @@
 /**
- * Reports the mutations that are called before the device can run them, which a reload would lose (V195).
+ * Reports the mutations that are called before the device can run them, which a reload would lose.
  * They cannot be stored sooner: only the engine and the schema tell an edit from a sign-in with a password.
  */
 import type { Status } from '../../connection/status.ts';

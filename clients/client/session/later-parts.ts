@@ -1,4 +1,4 @@
-/** The parts of a session that come with later chunks, and what stands in for them until then (V98). */
+/** The parts of a session that come with later chunks, and what stands in for them until then. */
 import { ignore } from '../../../common/ignore.ts';
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
 import { type RequestError, raise } from '../../connection/request-error.ts';
@@ -21,7 +21,7 @@ export class LaterParts {
   /** The keys of the unsent operations that name files. */
   readonly #withFiles = new Set<string>();
 
-  /** Call it before the session opens, so that no operation leaves without its files (V23). */
+  /** Create this before the session opens, so that no operation is sent before its files. */
   constructor(session: Session, chunk: ChunkLoader, options: LaterOptions) {
     const { queue } = session;
     this.#session = session;

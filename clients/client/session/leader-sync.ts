@@ -1,4 +1,4 @@
-/** What only the leading tab does for the sync. It needs the sync's code, so it is in the second chunk too (V98). */
+/** What only the leading tab does for the sync. It needs the sync's code, so it is in the second chunk too. */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import type { SyncReader } from '../../sync/sync-reader.ts';
 import type { OpenReader } from '../rows/open-reader.ts';

@@ -1,6 +1,6 @@
 /**
  * Decides which optional chunks a session needs, and opens their parts. A feature's code loads as soon as the site's
- * manifest or the storage shows the feature, and not at its first use, which may come offline (V200).
+ * manifest or the storage shows the feature, and not at its first use, which may come offline.
  */
 import { ignore } from '../../../common/ignore.ts';
 import { memoized } from '../../../common/memoized.ts';
@@ -122,7 +122,7 @@ export class OptionalParts implements FeatureParts {
     await Promise.all(this.#all.filter(({ isWanted }) => isWanted).map((part) => part.get()));
   }
 
-  /** To wait a moment for this code is cheaper than to fill a second engine once it is here (V201). */
+  /** To wait a moment for this code is cheaper than to fill a second engine once it is here. */
   #awaitSearch(): Promise<void> | undefined {
     const manifest = this.#session.store.copy.manifest?.manifest;
     if (hasWordFinder() || this.#lateSearch.isWanted) return undefined;

@@ -60,7 +60,7 @@ export class PresentUser {
   start(): void {
     const { connection, monitor } = this.#parts;
     connection.onUser((user) => this.#switchTo(user));
-    // The stored mutations are older than any write of presence, Yjs or an adapter, so those wait for them (W6).
+    // The stored mutations are older than any write of presence, Yjs or an adapter, so those wait for them.
     const first = this.#gate.insist(() => this.get());
     void first.catch(ignore).finally(outboxPortOf(connection).hold());
     // Offline, only the storage may know the user. So the client asks again when a hang ends.
@@ -79,7 +79,7 @@ export class PresentUser {
    */
   get(whose: 'caller' | 'latest' = 'caller'): Promise<UserClient> {
     if (this.isClosing) return Promise.reject(closed());
-    // If `accessToken` fails, a user who signs in meanwhile must not get this call (W38).
+    // If `accessToken` fails, the call must not run as a user who signs in meanwhile.
     const presumed = this.client?.user;
     let cause: unknown;
     const asked = this.#parts.connection.presentUser((error) => {

@@ -3,7 +3,7 @@ import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import type { OperationQueue } from '../queue/operation-queue.ts';
 import type { DeviceStore } from '../rows/device-store.ts';
 
-/** An upload may take hours, so an operation waits only this long for the mutations behind one (V23). */
+/** An upload may take hours, so an operation waits only this long for the mutations behind one. */
 const uploadPatienceMilliseconds = 3_000;
 
 /** @returns a test whether the server has all mutations that are queued now */

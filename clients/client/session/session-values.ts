@@ -39,7 +39,7 @@ export class SessionValues {
   wake(): void {
     this.kept?.wake();
     if (this.kept || !this.#session.reader) return;
-    // Without `autoSync`, nothing else would drop the values that an earlier client with it has stored (V90).
+    // Without `autoSync`, nothing else would drop the values that an earlier client with it has stored.
     this.#stored.clear();
     void this.#stored.save().catch(ignore);
   }

@@ -109,8 +109,8 @@ export class Session {
       shownVersion: () => this.shown.basedOn,
       isLeader: () => this.#tabs.isLeader,
     });
-    // A write replaces the earlier ones that were sent under the same name (W10). The first sending stores a name, but
-    // a full storage may refuse that, so the tabs start from the one that they share already.
+    // A write replaces the earlier writes with the same client name. The first request stores a name, but a full
+    // storage may refuse that, so the tabs start with the device's name, which they already share.
     this.queue.store.client = device;
     this.store = new DeviceStore({
       storage,

@@ -1,4 +1,4 @@
-/** V184. What a session asks about the site at which it syncs. Only a client with a list of addresses has this. */
+/** What a session asks about the site at which it syncs. Only a client with a list of addresses has this. */
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { SyncBatch } from '../../sync/batch.ts';
 

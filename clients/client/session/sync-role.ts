@@ -107,14 +107,14 @@ export class SyncRole {
           await store.evict(name);
         }
         tabs.tell({ kind: 'scopes', declared, changed: name });
-        // This message may pass through `localStorage`, which is never encrypted, so it names no filter (V705).
+        // This message may pass through `localStorage`, which is never encrypted, so it contains no filter.
         tabs.tell({ kind: 'scopes', declared: [] }, { mustArrive: true });
         this.#update();
       }
     });
   }
 
-  /** Has the sync bring further rows of windows (V19). */
+  /** Enlarges windows, so that the sync loads their further rows. */
   grow(sizes: WindowSizes): void {
     this.scopes.grow(sizes);
     this.options.tabs.tell({ kind: 'grow', sizes });

@@ -18,7 +18,7 @@ export interface StorageMessage {
 
 export type TabMessage =
   | { readonly kind: 'stored'; readonly keys: readonly string[] }
-  /** The refusal travels with the message, as another tab may dismiss it before the waiting tab has read it (V94). */
+  /** The refusal travels with the message, as another tab may dismiss it before the waiting tab has read it. */
   | { readonly kind: 'verdict'; readonly key: string; readonly errors: readonly GraphQLAnswerError[] | undefined }
   | { readonly kind: 'cleared' }
   | SyncMessage

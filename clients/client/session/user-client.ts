@@ -159,8 +159,9 @@ export class UserClient {
   }
 
   /**
-   * V194. A tab without the engine does not hear that another tab has deleted the user's data. Its session would create
-   * the store again, and put the early queries into it. So a user who has left gets no session unless a call needs it.
+   * A tab without the engine is not notified when another tab deletes the user's data. Its session would create the
+   * store again, and put the early queries into it. So a user who has signed out gets no session, unless a call needs
+   * it.
    */
   async #endIfUserHasLeft(): Promise<void> {
     const { connection } = this.#link;

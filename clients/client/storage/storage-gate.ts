@@ -1,6 +1,6 @@
 /**
  * The app's storage as the client uses it. Calls wait here while the store is encrypted and its key is missing, because
- * a locked store would otherwise look empty (V702). All other calls are timed by the monitor.
+ * a locked store would otherwise look empty. All other calls are timed by the monitor.
  */
 import { ignore } from '../../../common/ignore.ts';
 import { encryptionLimits } from '../../../common/limits/encryption.ts';

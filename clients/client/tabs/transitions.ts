@@ -1,6 +1,6 @@
 /**
  * A tab's role among the tabs that share a store. The tab that claimed the lead last syncs and sends, and the others
- * read what it stores (V6). README.md has the table of all transitions.
+ * read what it stores. README.md has the table of all transitions.
  *
  *             claim, shown, left,
  *             or three missed pings                claimEnded

@@ -1,7 +1,7 @@
 /**
  * What a device remembers while it has no token: who was signed in last, and the mutations that have failed since.
  * An app gives no token after a sign-out, but may also give none while its token endpoint fails. The user may then
- * still be typing, so their failed mutations are kept for their return (V26).
+ * still be typing, so their failed mutations are kept for their return.
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { newKey } from '../../connection/random.ts';

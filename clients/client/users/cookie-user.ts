@@ -1,5 +1,5 @@
 /**
- * Finds out who is signed in when the app uses cookies, which a page cannot read (A47). It asks the server, and takes
+ * Finds out who is signed in when the app uses cookies, which a page cannot read. It asks the server, and takes
  * only the answer to its latest question: any other answer may be for a cookie that the browser has replaced since.
  */
 import { cookieAuthorization, cookieUserHeader, cookieUserOf, noCookieUser } from '../../../common/cookie-user.ts';

@@ -1,5 +1,5 @@
 /**
- * When a user signs in again, this lists in `status.refused` the mutations that failed while they had no token (V26).
+ * When a user signs in again, this lists in `status.refused` the mutations that failed while they had no token.
  * A visitor may have made those mutations. So any that are still queued are sent without a token, and only the app's
  * call of `retry` sends one as the user.
  */

@@ -1,4 +1,4 @@
-/** S76. Loads the code of offline passes once a site speaks of them, or the storage says that one has. */
+/** Loads the code for offline passes once a site announces them, or the storage says that one has done so before. */
 import { ignore } from '../../../common/ignore.ts';
 import { passesHeader } from '../../../common/passes.ts';
 import type { ConnectionOptions } from '../../connection/connection.ts';

@@ -1,8 +1,9 @@
 /**
- * Keeps the values that only the server can compute, such as counts and searches, for the queries of `autoSync`.
- * The server's last answer to a query stays in memory until the query's scopes have loaded. Then the values that the
- * rows cannot give are stored, but only if all documents within them are rows on the device (V89). A stored value is
- * deleted with any of these rows, with its query, and when the user loses a grant (V90).
+ * Stores the values that only the server can compute, such as counts and searches, for the queries of `autoSync`.
+ *
+ * The server's last answer to a query stays in memory until the query's scopes have loaded. A value is then stored only
+ * if the device syncs all documents within it, because only then does it learn when one is removed or hidden. A stored
+ * value is deleted with any of these rows, with its query, and when the user loses a right (a grant).
  */
 import { ignore } from '../../../common/ignore.ts';
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
@@ -69,7 +70,7 @@ export class KeptValues {
   /** The keys of the answers that the next round tries to store. */
   readonly due = new Set<string>();
   readonly reads: Reads;
-  /** Undefined until the second chunk has loaded (V98). */
+  /** Undefined until the second chunk has loaded. */
   upkeep: Upkeep | undefined;
   readonly #host: ValuesHost;
   readonly #autoSync: AutoSync;

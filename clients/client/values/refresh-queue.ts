@@ -1,4 +1,4 @@
-/** The kept queries whose values may have to be fetched again. They gather here until the sync is live (V91). */
+/** The kept queries whose values may have to be fetched again. They gather here until the sync is live. */
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
 
 export class RefreshQueue {

@@ -1,4 +1,4 @@
-/** The server's values for the kept queries, in the storage that all tabs share and in this tab's memory (V89). */
+/** The server's values for the kept queries, in the storage that all tabs share and in this tab's memory. */
 import { type Address, type KeptValue, keyOfAddress, type ServerValues } from '../../device/values/server-values.ts';
 import type { DeviceStorage, Entries } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
@@ -81,8 +81,10 @@ export class StoredValues {
   }
 
   /**
-   * Stores the user's grants. If a former grant is missing, all values are deleted in the same transaction (V90).
-   * @returns whether the values were deleted @throws {StorageError}
+   * Stores the user's grants, the hashes of what their rights depend on. If a previous grant is missing, the user may
+   * have lost access, so the same transaction deletes all values.
+   * @returns whether the values were deleted
+   * @throws {StorageError}
    */
   async replaceGrants(grants: ReadonlySet<string>): Promise<boolean> {
     let isLoss = false;

@@ -1,4 +1,4 @@
-/** Fetches the values of kept queries again, one query at a time, in the leader (V91). */
+/** Fetches the values of kept queries again, one query at a time, in the leader. */
 import { RequestError } from '../../connection/request-error.ts';
 import { timeoutSignal } from '../../connection/signals.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';

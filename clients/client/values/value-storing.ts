@@ -1,4 +1,4 @@
-/** Decides which of the server's values to store (V89, V90). It needs the derived scopes of the second chunk. */
+/** Decides which of the server's values to store. It needs the derived scopes of the second chunk. */
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
 import type { IdRead } from '../../device/reads.ts';
 import type { ServerAnswer } from '../../device/values/server-answer.ts';
@@ -49,7 +49,7 @@ export class ValueStoring {
     const fits = JSON.stringify(storable).length <= serverValueLimits.characters;
     const formerBytes = autoSync.bytesOf(key);
     this.#kept.stored.set(key, fits ? storable : []);
-    // The budget counts the values, so larger ones need a new plan (V68).
+    // The budget counts the values, so larger ones need a new plan.
     if (autoSync.bytesOf(key) > formerBytes) autoSync.derived?.changed();
     // With other counts, a resolver may read other rows.
     else autoSync.derived?.wake();

@@ -1,5 +1,5 @@
 /**
- * Keeps the values of the kept queries in step with the server (V90, V91). All of that needs the socket or the sync, so
+ * Keeps the values of the kept queries in step with the server. All of that needs the socket or the sync, so
  * it comes with the second chunk.
  */
 import { ignore } from '../../../common/ignore.ts';
@@ -81,7 +81,7 @@ export class ValueUpkeep implements Upkeep {
 
   /**
    * For `synced`: fetches again the stored values that this tab does not show. They may quote a document that is
-   * gone or hidden, and only the server knows that (V91).
+   * gone or hidden, and only the server knows that.
    * @returns whether there were any
    */
   async refreshUnmounted(): Promise<boolean> {

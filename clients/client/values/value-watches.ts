@@ -1,6 +1,6 @@
 /**
  * Only the server knows from which documents a value was computed. So the leader watches the latest unmounted queries
- * that have stored values, and such a value loses a removed or hidden document at once (V91).
+ * that have stored values, and such a value loses a removed or hidden document at once.
  */
 import { ignore } from '../../../common/ignore.ts';
 import { serverValueLimits } from '../../../common/limits/server-values.ts';

@@ -1,6 +1,6 @@
 /**
  * The app gets copies of a result's data. A form that is bound to a result changes it in place, and the next result
- * would then look like a repeat and be dropped (V92).
+ * would then look like a repeat and be dropped.
  */
 import { isData } from '../../device/values/server-values.ts';
 

@@ -141,7 +141,7 @@ export function mutationWarning(
   const reasons = [...new Set(causes.map(({ message }) => message.replace('try again online', queueHint)))];
   if (errors && causes.length === 0) return undefined;
   if (trial.kind === 'direct') return isMeantToQueue(session, request) ? warningAbout(request, reasons) : undefined;
-  // A53. No load will bring a withheld claim.
+  // The server withholds some claims of a cookie from devices, so no load can bring them.
   const lacksClaim = causes.some(({ extensions }) => extensions?.option === 'deviceClaims');
   if (!lacksClaim && isLoading(session)) return undefined;
   const hinted = reasons.map((reason) => (reason.includes('add the scope') ? `${reason}, ${rowsHint}` : reason));

@@ -1,5 +1,5 @@
 /**
- * Answers a query once. The device answers what its rows cover, and the server the rest (V8). Without a usable
+ * Answers a query once. The device answers what its rows cover, and the server the rest. Without a usable
  * storage, the server comes first. The steps come in a fixed order, so this needs no state machine.
  */
 import { lineLimits } from '../../../common/limits/lines.ts';
@@ -77,7 +77,7 @@ async function fromDevice({ session, kept }: Device, request: ClientRequest, pol
   const filled = { ...request, values, partial, strictNonNull: policy.strictNonNull };
   let local = await session.shown.query(filled, 'shown');
   if (local.kind === 'uncovered' && awaitsChunk(session)) {
-    // The device may lack only code, which is on its way from the browser's cache (V98).
+    // The device may lack only code, which is on its way from the browser's cache.
     await session.link.until(() => !awaitsChunk(session), timeoutSignal(lineLimits.offlineMilliseconds));
     local = await session.shown.query(filled, 'shown');
   }

@@ -11,7 +11,7 @@ import type { Policy } from './policy.ts';
 
 /**
  * Which holes the device's rows may fill offline. Even without the option `partial`, a list that `autoSync` has had
- * must stay on screen when a write or an interrupted load uncovers it (V88).
+ * must stay on screen when a write or an interrupted load uncovers it.
  */
 export const partialOffline = (
   { autoSync }: ReadSession,

@@ -2,7 +2,7 @@
  * Chooses the result of a watched query that the device cannot answer alone. There are two candidates: the server's
  * live answer, and the merged result, which is the device's rows with the server's last values in their holes.
  *
- * The server's answer is of one version, so it wins, unless it may lack the user's own writes (V86).
+ * The server's answer is of one version, so it wins, unless it may lack the user's own writes.
  */
 import { sameJson } from '../../device/results.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';

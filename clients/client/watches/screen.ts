@@ -7,8 +7,8 @@ import { step } from '../machines/machine.ts';
 import { type Context, resultOn, type WatchState, type WatchStep, withhold } from './states.ts';
 
 /**
- * Stored rows may be older than the server's. So two kinds of first result wait for a catch-up: that of a `fresh`
- * query, and "not found" before the session's first catch-up (V93).
+ * Whether a first result must wait until the sync has caught up with the server. That holds for a `fresh` query, and
+ * for "not found" before the session's first catch-up, because the document may merely not have arrived yet.
  */
 export function needsCatchUp(
   { data, extensions }: Result,

@@ -1,6 +1,6 @@
 /**
  * The state machine of a watched query or subscription. The device answers what its rows cover, and the server
- * answers the rest (V8). README.md has the table of all transitions.
+ * answers the rest. README.md has the table of all transitions.
  *
  *   starting ── deviceAnswered ──▶ onDevice ◀── deviceAnswered, in any state
  *      │ deviceLacks                  │ deviceLacks
@@ -169,7 +169,7 @@ function growthEnded(state: WatchState, { hasGrown }: EventOf<'growthEnded'>, co
 function stopGrowing(growing: WatchState, { policy }: Context): WatchStep {
   const state = { ...growing, growthRound: 0 };
   if (state.kind !== 'growingWindows') return step(state);
-  // `autoSync` is probably loading the missing rows, which spares the server a live query (V87).
+  // `autoSync` is probably loading the missing rows, which spares the server a live query.
   const expectsRows = state.wasOnDevice && policy.hasAutoSync;
   return expectsRows ? step(enter(state, { kind: 'awaitingRows' }), { kind: 'awaitRows' }) : askServer(state);
 }

@@ -17,7 +17,10 @@ const betweenProbesMilliseconds = 500;
 /** A window grows by so many more rows than a watch lacks, so that a removal or a new row seldom makes it wait. */
 const spareRows = 10;
 
-/** So long, a watch that the device has answered waits for the rows that `autoSync` loads (V87). */
+/**
+ * How long a watch that the device has been answering waits for `autoSync` to load missing rows, before it asks the
+ * server.
+ */
 const loadMilliseconds = 1_500;
 
 async function untilSilent(link: OnlineLink, signal: AbortSignal): Promise<void> {
@@ -37,11 +40,11 @@ async function catchUpWhileHeard({ link, catchUps, shown }: ReadSession): Promis
 
 const firstCatchUp = memoized(catchUpWhileHeard);
 
-/** A `fresh` query needs a catch-up that begins now. All other queries share the session's first (V93). */
+/** A `fresh` query needs a catch-up that begins now. All other queries share the session's first. */
 export const catchUp = (session: ReadSession, { startsWith }: Policy): Promise<void> =>
   startsWith === 'caughtUpRows' ? catchUpWhileHeard(session) : firstCatchUp(session);
 
-/** Has the sync bring the rows beyond the edges of windows (V19). @returns false if they do not come */
+/** Enlarges windows, and waits for the rows beyond their edges. @returns false if these rows do not arrive */
 export async function growWindows(
   session: ReadSession,
   growths: readonly Growth[],
@@ -67,7 +70,7 @@ export async function awaitRows({ link, autoSync }: ReadSession, request: Client
 /**
  * Waits until the server's live answers include the user's writes:
  * 1. The sync confirms all of them.
- * 2. A probe's event arrives, which the server sends behind all patches up to the sync's version (L85).
+ * 2. A probe's event arrives, which the server sends behind all patches up to the sync's version.
  * @returns false if the wait has ended early
  */
 export async function awaitWrites(session: ReadSession, signal: AbortSignal): Promise<boolean> {

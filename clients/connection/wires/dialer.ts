@@ -1,4 +1,4 @@
-/** W43. Chooses between a WebSocket and a tunnel, by what has worked on this network. */
+/** Chooses between a WebSocket and a tunnel, by what has worked on this network. */
 import { type Message, MessageType } from 'graphql-ws/client';
 import { presentProtocol, protocolParameter } from '../../../common/protocol.ts';
 import type { Address } from '../address.ts';
@@ -47,7 +47,7 @@ export class Dialer {
         this.#failures = 0;
         const time = acknowledgement.payload?.time;
         const greetedAt = this.#greetedAt.get(wire);
-        // W41. A device that has only read must know its offset before it goes offline, too.
+        // Measures the clock's offset, which a device that has only read must also know before it goes offline (W41).
         if (typeof time === 'number' && greetedAt) this.#options.clock.measure(time, greetedAt);
         listener.won(wire, acknowledgement);
       },
@@ -74,7 +74,8 @@ export class Dialer {
         found();
       };
       timer = setTimeout(() => {
-        // W46. The subscriptions would fetch their slow results again.
+        // A tunnel that has carried a slow message stays, because a switch would make the subscriptions fetch their
+        // results again.
         if (!wire.hadSlowMessage) race = new Race([() => this.#openWebSocket(target)], undefined, { won, failed });
       }, milliseconds);
     };
@@ -87,7 +88,7 @@ export class Dialer {
 
   #inOrder(webSocket: OpenWire, tunnel: OpenWire): readonly OpenWire[] {
     const last = this.#last;
-    // W46. Only a tunnel goes on in the middle of a message after a cut.
+    // Only a tunnel can resume in the middle of a message, so it comes first on a very slow network.
     if (last instanceof TunnelWire || last?.hadSlowMessage) return [tunnel, webSocket];
     return last && this.#failures < excusedFailures ? [webSocket] : [webSocket, tunnel];
   }

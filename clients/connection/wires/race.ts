@@ -1,6 +1,6 @@
 /**
- * W43. Opens wires side by side, until the server acknowledges a wire. A slow line, a dead spot and a proxy that
- *      swallows upgrades all look alike, so a silent wire stays in the race while the next starts.
+ * Opens transports (wires) side by side, until the server acknowledges one. A slow network, an outage and a proxy that
+ * swallows upgrades all look alike, so a silent transport stays in the race while the next one starts.
  */
 import { CloseCode, type ConnectionAckMessage, MessageType } from 'graphql-ws/client';
 import { brokenOff } from '../../../common/tunnel-format.ts';

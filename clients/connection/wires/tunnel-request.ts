@@ -18,7 +18,7 @@ export interface Asking {
   take(name: string, data: string): void;
 }
 
-/** W44. A response that pauses so long after its first event has passed no buffer. */
+/** If a response pauses this long after its first event, no proxy is buffering it. */
 const tellingPauseMilliseconds = 1_000;
 
 export function postToTunnel(route: TunnelRoute, tunnel: TunnelRequest, init: RequestInit): Promise<Response> {

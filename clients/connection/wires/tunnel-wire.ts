@@ -1,6 +1,7 @@
 /**
- * W44. A tunnel (L87): one loop of requests reads, and another writes. A read ends with its first messages, which
- *      passes any proxy. Once a response has proved that nothing buffers it, reads stay open as streams.
+ * The client's end of a tunnel: one loop of requests reads, and another writes. A read ends with its first messages
+ * (long polling), which passes any proxy. Once a response has proved that nothing buffers it, reads stay open as
+ * streams.
  */
 import { CloseCode, type Message, MessageType } from 'graphql-ws/client';
 import { socketLimits } from '../../../common/limits/sockets.ts';
@@ -24,7 +25,7 @@ const retryMilliseconds = 3_000;
 /** A read that was full within this time doubles the size of the next. */
 const quickReadMilliseconds = 4_000;
 
-/** W45. The rhythm of a tab without a waiting place. */
+/** The polling of a tab that may not keep a request waiting, because other tabs use the browser's connections. */
 const shortPoll = { waitMilliseconds: 250, restMilliseconds: 2_000 };
 
 export class TunnelWire extends Wire {

@@ -1,4 +1,4 @@
-/** W45. The tabs of a browser share six connections to a host, so only some tabs may keep a request waiting. */
+/** The tabs of a browser share six connections to a host, so only some tabs may keep a request waiting. */
 import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import { exclusively, hasLocks } from '../../storage/tabs.ts';
 

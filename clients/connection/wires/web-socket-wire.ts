@@ -1,10 +1,15 @@
-/** W42. A WebSocket. It counts as lost when it falls silent, as a device that changes its network is not told so. */
+/**
+ * A WebSocket. It counts as lost when it falls silent, because a device that changes its network gets no close event.
+ */
 import { GRAPHQL_TRANSPORT_WS_PROTOCOL, type Message, MessageType } from 'graphql-ws/client';
 import { brokenOff } from '../../../common/tunnel-format.ts';
 import type { Address } from '../address.ts';
 import { Wire } from './wire.ts';
 
-/** Browsers hide the server's own pings from a page, so the page pings, too. That also shows that it reads (L86). */
+/**
+ * Browsers hide the server's pings from a page, so the page sends its own. They also show the server that it is
+ * reading.
+ */
 const pingMilliseconds = 15_000;
 
 const silenceMilliseconds = { checked: 1_000, usual: 30_000 };

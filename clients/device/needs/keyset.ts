@@ -1,4 +1,4 @@
-/** Keyset pagination: a page may continue its list by a filter, as in `sentAt: { lt: $last }` (V64). */
+/** Keyset pagination: a page may continue its list by a filter, as in `sentAt: { lt: $last }`. */
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
 import type { PageRequest } from '../../../replica/query/pages/page-request.ts';

@@ -1,4 +1,7 @@
-/** The loaded scopes of one family. A read looks up its own members, however many others there are (V66). */
+/**
+ * The loaded scopes of one family: reads that differ in one value, the member. A device may have thousands of members,
+ * so a read looks up its own instead of testing all.
+ */
 import { fieldReader } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';

@@ -1,4 +1,7 @@
-/** Encodes a read as a need (V64). A filter through a reference is a list of ids by now, so no need follows one. */
+/**
+ * Encodes a read as a need, the set of rows that it requires. Conditions on references are lists of ids at this point,
+ * so no need follows a reference.
+ */
 import type { GraphQLInputType } from 'graphql';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import type { CollectionDefinition } from '../../../definitions/definitions.ts';

@@ -1,4 +1,7 @@
-/** What a query needs from the sync, and which needs a derived scope meets (V64). docs/internals/auto-sync.md */
+/**
+ * What a query needs from the sync, and which needs a derived scope meets. A need has a family, such as "the newest
+ * messages of one chat", a member, such as that chat's id, and the number of rows in its window.
+ */
 import { memoized } from '../../../common/memoized.ts';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import { type Each, splitEach } from '../../../resolvers/sync/each.ts';

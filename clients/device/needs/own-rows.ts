@@ -1,4 +1,7 @@
-/** A new row names its author at once, so a query that shows authors needs its user's row before any write (V65). */
+/**
+ * A row that is created offline references its author at once. So a query that shows authors needs its user's own row,
+ * even before any write.
+ */
 import { claimAt } from '../../../definitions/claims.ts';
 import type { FieldDefinition } from '../../../definitions/definitions.ts';
 import { storedKey } from '../../../definitions/names.ts';

@@ -1,4 +1,4 @@
-/** Collects the needs of queries, and makes scopes of them (V64). Only the planning of `autoSync` uses this file. */
+/** Collects the needs of queries, and makes scopes of them. Only the planning of `autoSync` uses this file. */
 import type { LoadedScope } from '../engine-types.ts';
 import { entryOf } from '../keyed.ts';
 import { type Family, type FamilyName, familyName, type Member, type Need } from './needs.ts';

@@ -1,5 +1,5 @@
 /**
- * Notes what each read needs, whether the device has it or not (V65). A missing row reads as blank, and a missing page
+ * Notes what each read needs, whether the device has it or not. A missing row reads as blank, and a missing page
  * as empty, so that one run finds all needs of one depth. Nobody sees the result.
  */
 import { checkQuery } from '../../../access/sight.ts';
@@ -57,7 +57,7 @@ export class SurveyReader extends LocalReader {
     countAnswers.set(this.context, (call) => this.#count(call, values));
   }
 
-  /** V160. A count needs no rows, and must not hide the reads that follow it. */
+  /** A count needs no rows, and must not hide the reads that follow it. */
   #count(call: CountCall, values: ServerValues | undefined): number {
     try {
       return call.run();

@@ -1,4 +1,4 @@
-/** A survey is a run of a query that only finds out what the query needs (V65). */
+/** A survey is a run of a query that only finds out what the query needs. */
 import type { GraphQLFormattedError } from 'graphql';
 import { LiveState } from '../events.ts';
 import { Execution } from '../execution.ts';

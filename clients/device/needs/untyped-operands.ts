@@ -1,4 +1,4 @@
-/** V162. Spells a resolver's filter as JSON for a scope. Only the planning of `autoSync` uses this file. */
+/** Encodes a resolver's filter as JSON for a scope. Only the planning of `autoSync` uses this file. */
 import { coerceInputValue, type GraphQLInputType, getNamedType, isInputObjectType } from 'graphql';
 import { plainJson } from '../../../replica/values/canonical-json.ts';
 import { jsonFromValue, valueFromJson } from '../../../replica/values/json.ts';

@@ -1,4 +1,4 @@
-/** V160. Where a device finds the server's number for a call of the tool `count`. */
+/** Where a device finds the server's number for a call of the tool `count`. */
 import { identityKey } from '../../../common/identity-key.ts';
 import type { CountCall } from '../../../resolvers/counts.ts';
 import type { SharedContext } from '../../../resolvers/shared-context.ts';

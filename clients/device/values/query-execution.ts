@@ -1,8 +1,9 @@
 /**
- * V83. A hole costs only itself. It gets the server's value, or else a partial value if the request allows that, or
- *      else an error at its path.
- * V85. A document within a server's value is shown from its row, if the device has that.
- * V160. A resolver that lacks only counts runs with the server's numbers.
+ * Runs a query that the device can answer only in part. A field that it cannot answer, a hole, affects no other field.
+ * It gets the server's value, or else a partial value if the request allows that, or else an error at its path.
+ *
+ * A document inside a server's value is shown from its row, if the device has that. A resolver that lacks only counts
+ * runs with the server's numbers.
  */
 import type { FormattedExecutionResult } from 'graphql';
 import { identityKey } from '../../../common/identity-key.ts';

@@ -28,7 +28,7 @@ interface Leniency extends Pick<LocalRequest, 'partial'> {
   readonly guessesCounts: boolean;
 }
 
-/** V160. A number of the server that a resolver has got from `count`. */
+/** A number of the server that a resolver has got from `count`. */
 export interface ServedCount {
   readonly key: string;
   readonly value: number;
@@ -56,7 +56,10 @@ export class QueryReader extends LocalReader {
     countAnswers.set(this.context, (call) => this.#count(call));
   }
 
-  /** V88. Runs a resolver over the rows that are there. @throws {NotSyncedError} a missing row could add a match */
+  /**
+   * Runs a resolver as if the device's rows were all that exist.
+   * @throws {NotSyncedError} a missing row could cause a wrong match
+   */
   leniently<Value>(leniency: Leniency, read: () => Value): Value {
     this.#leniency = leniency;
     try {

@@ -1,4 +1,4 @@
-/** V84. The server's result of a whole query, as a source of single values. */
+/** The server's result of a whole query, as a source of single values. */
 import type { GraphQLFormattedError } from 'graphql';
 import { identityKey } from '../../../common/identity-key.ts';
 import { patched } from '../../../common/json-patch.ts';

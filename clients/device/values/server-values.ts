@@ -1,4 +1,7 @@
-/** V84. The server's values for one query. Each belongs to its nearest document and its response path. */
+/**
+ * The server's values for one query. Each is keyed by its nearest enclosing document and its response path from there,
+ * so it stays with the document when that moves within a list.
+ */
 import type { GraphQLFormattedError } from 'graphql';
 import { identityKey } from '../../../common/identity-key.ts';
 import type { DocumentKey } from '../../../replica/query/indexes/document-reader.ts';
@@ -27,7 +30,10 @@ export interface ServerValues {
   at(address: Address): unknown;
 }
 
-/** V89. A value as it is stored. Its documents are stubs, as far as the device can show them from its rows. */
+/**
+ * A value as it is stored. The documents in it are reduced to their ids, as far as the device can show them from its
+ * rows.
+ */
 export interface KeptValue {
   readonly key: string;
   readonly value: unknown;

@@ -1,7 +1,6 @@
 /**
- * Groups the matches of a filter.
- * Q22. If one index decides the filter and has all fields that the groups read, counts, minima and maxima come from its
- *      keys. They cost by the number of different keys, and read no document.
+ * Groups the matches of a filter. If one index decides the filter and has all fields that the groups read, then counts,
+ * minima and maxima come from its keys. Their cost depends on the number of distinct keys, and no document is read.
  */
 
 import type { Steps } from '../../environment/turns.ts';
@@ -24,7 +23,7 @@ export interface GroupedQuery {
   readonly collection: string;
   readonly filter: Filter | undefined;
   readonly grouping: GroupingDefinition;
-  /** A17. The groups read what these leave of a document. */
+  /** The documents are grouped without the fields that these masks hide. */
   readonly masks?: readonly Mask[] | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Aggregates of documents by groups. docs/internals/live-queries.md.
- * L61. Aggregates do not depend on the order in which documents come and go.
+ * Aggregates of documents by groups. They do not depend on the order in which documents are added and removed, so all
+ * replicas agree to the last bit.
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';
@@ -32,8 +32,8 @@ export interface Computation {
 
 export interface GroupingDefinition {
   /**
-   * Without any, all documents are one group.
-   * D23. At most one is a keypath of members. A document is in the group of each, or without any in that of null.
+   * The keypaths to group by. Without any, all documents are one group. At most one leads to a set or list: a document
+   * is then in the group of each member, or in that of null if it has none.
    */
   readonly groupBy: readonly Path[];
   /** By the places in `groupBy`. Where there is one, a time counts as the beginning of its period. */

@@ -1,8 +1,9 @@
 /**
- * Derives from a filter at which keypaths, and for which keys there, it can hold. Matching documents, and the live
- * queries that a change may concern, are then found by key instead of by trying each.
- * L17. A cover loses nothing: every document for which the filter holds has, at the keypath of one of the cover's
- *      pieces, a key of that piece.
+ * Derives from a filter which keys a matching document can have, and at which keypaths. Matching documents, and the
+ * live queries that a write may affect, are then found by key instead of by trying each.
+ *
+ * The result is a cover, a set of pieces that each have a keypath and keys. Every matching document has, at the keypath
+ * of some piece, one of that piece's keys.
  */
 import type { Path } from '../../values/keypath.ts';
 import type { Filter } from './filter.ts';

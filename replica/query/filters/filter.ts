@@ -1,9 +1,9 @@
 /**
  * Filters over documents: a small tree, compiled once into a predicate. The schema's `Filter` documents each
- * comparison; docs/internals/live-queries.md has the rules.
- * L6. If nothing is at a path, only `exists: false` holds; null is a value.
- * L7. `gt`, `gte`, `lt`, `lte` hold within one type only; numbers are one type, and integers of any size compare
- *      exactly.
+ * comparison.
+ *
+ * If a path has no value, only `exists: false` holds; null is a value. `gt`, `gte`, `lt` and `lte` hold only within one
+ * type. Numbers are one type, and integers of any size compare exactly.
  */
 
 import { isRemnant, rivalStates } from '../../crdt/unsettled.ts';
@@ -39,8 +39,8 @@ export type Filter =
   | { readonly kind: 'passes'; readonly path: Path; readonly test: Test };
 
 /**
- * D12. A filter that holds for nearly all documents; an index has the others. The name of that index stands for the
- * filter, whose tests hold for all versions.
+ * The test that a document has all its non-null fields (D12). It holds for nearly all documents, and an index lists the
+ * others. The name of that index stands for the filter, whose tests hold for all versions.
  */
 export interface CompleteFilter {
   readonly kind: 'complete';
@@ -81,7 +81,7 @@ export function compileMasks(
   };
 }
 
-/** The result of each condition on a missing field, which `not` turns around; undefined: as L6 says. */
+/** The result of each condition on a missing field, which `not` inverts. If undefined, only `exists: false` holds. */
 type IfMissing = boolean | undefined;
 
 const negated = (ifMissing: IfMissing): IfMissing => (ifMissing === undefined ? undefined : !ifMissing);
@@ -115,7 +115,7 @@ function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
     }
     default: {
       if (filter.kind === 'contains' && isMembersPath(filter.path)) {
-        // D22. A remnant has only some members of its sets, so one that it lacks counts as a missing field (R1).
+        // A remnant has only some members of its sets, so one that it lacks counts as a missing field (R1).
         const has = memberTest(filter.path, filter.value);
         return ({ state }) => ifMissing === true || has(state);
       }

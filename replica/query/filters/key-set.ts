@@ -75,7 +75,7 @@ export const soleKeyOf = (interval: Interval): { readonly key: Key } | undefined
 /** Whether each interval contains a single key. */
 export const isList = (keys: KeySet): boolean => keys.every(isSole);
 
-/** The interval of all values of one type: comparisons hold within it (L7). */
+/** The interval of all values of one type: comparisons hold within it. */
 function ofType(value: Value): { readonly from: Cut; readonly to: Cut | undefined } {
   switch (valueType(value)) {
     case 'null':

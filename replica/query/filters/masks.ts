@@ -1,7 +1,7 @@
 /**
- * Filters for a reader who sees some fields only in some documents.
- * A16. The reader's filter is rewritten into one over whole documents, so that it is planned like any other. A
- *      condition that reads no masked field stays as it is.
+ * Rewrites the filter of a user who sees some fields only in some documents, so that it cannot reveal a masked value.
+ * The result tests unmasked documents, and is planned like any other filter. A condition that reads no masked field
+ * stays as it is.
  */
 import { isWithin, overlaps, type Path } from '../../values/keypath.ts';
 import { isSearchPath, searchAt } from '../text/search.ts';

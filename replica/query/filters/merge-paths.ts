@@ -21,7 +21,7 @@ export const conflictsPath = conflictsPathBeside([]);
 /** True for a remnant, and for a document whose creators disagree; otherwise false. */
 export const unsettledPath: Path = [unsettledKey];
 
-/** D53. True if the document stores a value at a keypath, and no default adds to that value; otherwise false. */
+/** True if the document stores a value at a keypath, and no default adds to that value; otherwise false. */
 export const isStoredPath = (path: Path): Path => [isStoredKey, ...path];
 
 /** Whether a keypath that begins with this key can only be read in a whole document. */

@@ -14,9 +14,11 @@ import { fieldReader } from './fields.ts';
 export interface OrderField {
   readonly path: Path;
   readonly direction: 'ASC' | 'DESC';
-  /** Q28. Whether a missing value ties with null, as in the typed API, which shows both alike. */
+  /** Whether a missing value ties with null, as in the typed API, which shows both alike. */
   readonly isMissingNull?: boolean;
-  /** In such an order: whether it ties with 0 instead, as a counter does that has never counted. */
+  /**
+   * With `isMissingNull`: whether a missing value ties with 0 instead, as a counter does that was never incremented.
+   */
   readonly isMissingZero?: boolean;
 }
 

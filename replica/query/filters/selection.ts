@@ -12,7 +12,7 @@ import { needsWholeDocument } from './merge-paths.ts';
 export interface Selection {
   /** May be given a document that has only `fields`. */
   readonly isMatch: Predicate;
-  /** Q93. What `isMatch` tests, for a reader that tests stored bytes first. */
+  /** What `isMatch` tests, for a reader that tests stored bytes first. */
   readonly filter?: Filter | undefined;
   /** Learns of each record whose bytes fail the filter, as `isMatch` never sees it. */
   readonly onSifted?: () => void;

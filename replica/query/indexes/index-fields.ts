@@ -22,7 +22,10 @@ export type IndexField =
   | {
       readonly kind: 'value' | 'members' | 'keys';
       readonly path: Path;
-      /** Q92. Of collated texts: the version of the runtime's tables. Under another version, it is another index. */
+      /**
+       * For collated texts: the version of the runtime's sorting tables. Another version may sort differently, and gets
+       * its own index.
+       */
       readonly collator?: string;
     }
   /** The attachments at all keypaths. */
@@ -98,7 +101,7 @@ const mayMerge: KeyReader['mayDiffer'] = (before, after) =>
 
 const keysByKind: Readonly<Record<'value' | 'members' | 'keys', (found: Value | undefined) => readonly Key[]>> = {
   value: (found) => [found],
-  // Q10. `contains` also holds for the parts of a text. A missing key tells a plan to test the document.
+  // `contains` also matches substrings of a text. A text gets the missing key, which makes a plan test the document.
   members: (found) => (Array.isArray(found) ? distinct(found) : typeof found === 'string' ? [undefined] : none),
   keys: (found) => (isValueObject(found) ? sortStrings(Object.keys(found)) : none),
 };

@@ -1,6 +1,6 @@
 /**
- * L20. What one reader sees otherwise than an index has it. The overlay follows the documents that change, so each
- * change costs once, however many queries follow.
+ * The index entries that differ for one reader, such as an open view or a transaction. Each changed document is entered
+ * once, however many queries follow.
  */
 import { each, type Steps } from '../../environment/turns.ts';
 import type { StoredDocument } from '../stored-document.ts';

@@ -1,9 +1,11 @@
 /**
  * The shape of an index: its fields, and the entries that a document has in it.
- * Q2.  An index has an entry for each key of each document that its readers see, and no others. At most one field
- *      gives a document several keys, or none: the members of a list, or the keys of a map.
- * Q11. With one field, a key is that field's. With more, it is a tuple: an array with a hole where the document lacks
- *      a field. So the order of values (L8) is the order of tuples too: field by field, and missing ones first.
+ *
+ * An index has an entry for each key of each document that its readers see, and no others. At most one field gives a
+ * document several keys, or none: the members of a list, or the keys of a map.
+ *
+ * With one field, a key is that field's. With more, it is a tuple: an array with a hole where the document lacks a
+ * field. So the order of values (L8) is the order of tuples too: field by field, and missing ones first.
  */
 import { invariant } from '../../../common/invariant.ts';
 import { memoized } from '../../../common/memoized.ts';

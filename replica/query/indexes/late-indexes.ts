@@ -1,6 +1,6 @@
 /**
- * Q100. A reader that needs an unfinished index has it built first, and waits instead of scanning. Work that cannot
- *       pause is abandoned if its owner will run it again, and scans otherwise.
+ * A query that needs an unfinished index has it built first, and waits, because scans would slow the build down. Work
+ * that cannot pause is aborted if its caller will run it again, and scans otherwise.
  */
 import { pausedUntil } from '../../environment/step-waits.ts';
 import type { Steps } from '../../environment/turns.ts';

@@ -1,4 +1,4 @@
-/** L20. The indexes and counts of a reader who sees some documents otherwise than the reader beneath. */
+/** The indexes and counts of a reader who sees other versions of some documents than the underlying reader does. */
 import type { Path } from '../../values/keypath.ts';
 import { type DocumentReader, indexesOf } from './document-reader.ts';
 import { IndexOverlay, type SeenOtherwise } from './index-overlay.ts';

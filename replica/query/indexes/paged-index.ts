@@ -1,15 +1,17 @@
 /**
  * Sorted index in pages: a counted B-epsilon tree whose nodes are read when they are needed, so its memory does not
  * depend on its length. Finding costs the depth.
- * Q80. Changes are pending in memory until the index is read or settled. They then enter the tree as sorted batches,
- *      which pass each page once. A batch beyond the last entry becomes leaves, and the branches grow above them.
- * P94. A change waits in a buffer of the root. A branch with too many changes hands its fullest buffer to the page
- *      below, so a page is read and written once for dozens of changes, wherever in the index they are.
+ *
+ * Changes are pending in memory until the index is read or settled. They then enter the tree as sorted batches, which
+ * pass each page once. A batch beyond the last entry becomes leaves, and the branches grow above them.
+ *
+ * A change waits in a buffer of the root. A branch with too many changes hands its fullest buffer to the page below, so
+ * a page is read and written once for dozens of changes, wherever in the index they are.
+ *
  * Invariants: each page below a branch begins at the branch's entry for it, or after that; only the first one may begin
  * before. A branch counts the entries below it as they are after the changes in its buffers. Only the root may be
- * empty, and it keeps its number.
- * Sources: Brodal and Fagerberg, Lower bounds for external memory dictionaries (SODA 2003); for the counts, as
- * replica/query/structures/counted-list.ts.
+ * empty, and it keeps its number. Sources: Brodal and Fagerberg, Lower bounds for external memory dictionaries (SODA
+ * 2003); for the counts, as replica/query/structures/counted-list.ts.
  */
 
 import type { EntryChange, IndexPage, PagesBelow } from '../../codec/index-codec.ts';
@@ -163,7 +165,7 @@ export class PagedIndex implements SortedIndex {
     while (this.#settleSome()) yield;
   }
 
-  /** X23. Afterwards no page has a key that was deleted before the first step. Changes may come between the steps. */
+  /** Afterwards no page has a key that was deleted before the first step. Changes may come between the steps. */
   *purge(): Steps<void> {
     yield* this.settle();
     // Ids are not erased.

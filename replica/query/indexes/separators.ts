@@ -1,4 +1,7 @@
-/** X23. The entries of a branch only separate the pages below it, so they outlast the entries that they copy. */
+/**
+ * Purges erased values from the separators of an index. The entries of a branch only separate the pages below it, so
+ * they outlast the deleted entries from which they were copied.
+ */
 import type { IndexPage } from '../../codec/index-codec.ts';
 import { belowOf, entryIn, pageAt, placeAfter } from './index-pages.ts';
 import { compareEntries, type IndexEntry } from './sorted-index.ts';

@@ -1,8 +1,10 @@
 /**
  * Sorted indexes: the documents of a collection by the key at one keypath (L8), with ties by `_id`.
- * L19. An index has each document that its readers see exactly once, even if nothing is at the keypath, and no others.
- * L20. Some readers (an open view, a transaction, staging) see other documents. They get an overlay over the index: it
- *      hides the entries of these documents, and adds those that the readers see. The index itself is never copied.
+ *
+ * An index has each document that its readers see exactly once, even if nothing is at the keypath, and no others.
+ *
+ * Some readers (an open view, a transaction, staging) see other documents. They get an overlay over the index: it hides
+ * the entries of these documents, and adds those that the readers see. The index itself is never copied.
  */
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';

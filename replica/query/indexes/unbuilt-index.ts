@@ -1,7 +1,10 @@
 import { StoreUnavailableError } from '../../../common/errors.ts';
 import type { IndexedPath } from './sorted-index.ts';
 
-/** C25. A run cannot end without an index of the log. If it throws this at its end, its commit waits for the build. */
+/**
+ * A transaction needs an index that is still being built. If its run ends with this error, its commit waits for the
+ * build, and runs it again.
+ */
 export class UnbuiltIndexError extends StoreUnavailableError {
   readonly index: IndexedPath;
 

@@ -1,8 +1,7 @@
 /**
- * Computes the change from any result of a live query to any later one, however many changes are between them. So the
- * server need only keep the result that a slow reader has.
- * L3. It is one change, and minimal: it omits documents that entered and left again in between, and documents that were
- *      changed and changed back.
+ * Computes one minimal change from any result of a live query to any later one, however many changes lie between them.
+ * So the server need only keep the result that a slow reader has. The change omits documents that entered and left
+ * again, and those that were changed and changed back.
  */
 import type { StoredDocument } from '../stored-document.ts';
 import { Branch, type ListNode } from '../structures/counted-list.ts';

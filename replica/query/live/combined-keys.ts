@@ -1,7 +1,8 @@
 /**
  * Keys that several conditions of a filter make together, such as a workspace, a status and a label.
- * Q51. A document that matches the filter has one of its combined keys. So a write to one column of a board reaches
- *      neither the other columns nor that column of other boards.
+ *
+ * A document that matches the filter has one of its combined keys. So a write to one column of a board reaches neither
+ * the other columns nor that column of other boards.
  */
 import type { Path } from '../../values/keypath.ts';
 import { fieldReader } from '../filters/fields.ts';

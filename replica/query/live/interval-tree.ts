@@ -1,8 +1,10 @@
 /**
  * Interval tree: intervals of keys, each with a set of members. It finds the intervals that contain a key without
  * looking at the others.
- * L18. A search costs a logarithmic path for each interval found; adding and removing cost a logarithmic path, in
- *      whatever order intervals are added and removed.
+ *
+ * A search costs a logarithmic path for each interval found; adding and removing cost a logarithmic path, in whatever
+ * order intervals are added and removed.
+ *
  * Sources: a tree ordered by the starts of intervals, in which each node stores the greatest end below it: Cormen,
  * Leiserson, Rivest and Stein, Introduction to Algorithms, chapter 17.3; balanced as a treap: Seidel and Aragon,
  * Randomized Search Trees (Algorithmica, 1996), with priorities hashed from a counter, independent of the keys.

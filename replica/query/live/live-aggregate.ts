@@ -1,8 +1,8 @@
 /**
  * Groups that follow the changes of documents.
- * L62. After each turn, the groups equal those of a fresh query. A change has exactly the groups that are new,
+ * After each turn, the groups equal those of a fresh query. A change has exactly the groups that are new,
  * changed or gone.
- * L68. No document stays in memory: a group is updated from the states of a document before and after its change.
+ * No document stays in memory: a group is updated from the states of a document before and after its change.
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import { liveLimits } from '../../../common/limits/live-queries.ts';

@@ -36,20 +36,22 @@ export class LiveQueries {
     this.watches = new Watches(reader);
   }
 
-  /** Applies all changes of one turn at once, and notifies the readers (L12); `reader` must already show them. */
+  /**
+   * Applies all changes of one turn at once, and then notifies the subscribers. `reader` must already show the changes.
+   */
   apply(changes: readonly DocumentChange[]): void {
     const notifications = [this.documents.apply(changes), this.aggregates.apply(changes), this.watches.apply(changes)];
     for (const notify of notifications) notify();
   }
 
-  /** P95. Prepares `replace`. @see SharedResults.readSuccessors */
+  /** Prepares `replace`. @see SharedResults.readSuccessors */
   *readSuccessors(next: DocumentReader, ownSteps?: number): Steps<void> {
     yield* this.documents.readSuccessors(next, ownSteps);
     yield* this.aggregates.readSuccessors(next, ownSteps);
   }
 
   /**
-   * P95. Like `apply`, after the state was replaced by the one of `readSuccessors`.
+   * Like `apply`, after the state was replaced by the one of `readSuccessors`.
    * @param changes from that state to what `reader` shows
    */
   replace(changes: readonly DocumentChange[]): void {

@@ -1,10 +1,9 @@
 /**
  * One live query: the sorted result of (collection, filter, order, first). Pure: no clock, no I/O.
- * docs/internals/live-queries.md.
- * L1. After `apply`, `result` equals a fresh query over the same state.
- * L2. The change leads from the result before to the result after; undefined if these are equal.
- * L5. A document leaves a result with the reason that its last change gives: it was removed, was evicted here, or still
- *      exists but no longer belongs to the result.
+ *
+ * L1. After `apply`, `result` equals a fresh query over the same state. The change leads from the result before to the
+ * result after, and is undefined if these are equal. A document leaves a result with a reason: it was removed, was
+ * evicted here, or still exists but no longer belongs to the result.
  */
 
 import { memoized } from '../../../common/memoized.ts';

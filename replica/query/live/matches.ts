@@ -1,5 +1,5 @@
 /**
- * L59. The matches of a live query, in its order. If the query has a `first`, and ranges of an index give its order,
+ * The matches of a live query, in its order. If the query has a `first`, and ranges of an index give its order,
  * these are a _window_: the matches up to some place, at least `first` of them. Otherwise they are all matches, also
  * those past `first`: when a document leaves a full result, the next one is known at once. With `first: 0` it only
  * counts.
@@ -156,7 +156,8 @@ export class Matches {
     const { collection, filter, order, hidden = [], masks = [] } = this.#definition;
     const { length } = this.#list;
     if (length >= wanted) return undefined;
-    // A17. An index has the order of the stored values. Without a window, all matches are read at once.
+    // An index is sorted by unmasked values, so it cannot serve an order by a masked field. All matches are then read
+    // at once.
     const isMasked = order.some(({ path }) => masksOver(masks, [path]).length > 0);
     const window = wanted < Number.POSITIVE_INFINITY && !isMasked ? yield* this.#window(reader, wanted) : undefined;
     const next =
@@ -172,8 +173,8 @@ export class Matches {
   }
 
   /**
-   * The matches that the list lacks of the first `wanted`, from the ranges of an index; undefined if none serve.
-   * Q52. Ranges with other documents among the matches serve, too, if reading the next matches in one turn is bounded.
+   * Reads from an index the matches that the list lacks of the first `wanted`. Returns undefined if no index serves.
+   * Ranges that also contain other documents serve too, if refilling the window in one turn is bounded.
    */
   *#window(reader: DocumentReader, wanted: number): Steps<Window | undefined> {
     const { collection, filter, order } = this.#definition;
@@ -182,7 +183,8 @@ export class Matches {
     const { isExact } = plan;
     const entries = plan.entries.length;
     const to = isExact ? entries : Math.min(entries, plan.longestWalk);
-    // A walk in vain is followed by a search. A successor begins with empty ranges, whatever its state has (P95).
+    // A walk that finds too little is followed by a search. A result over a newly loaded state begins with empty
+    // ranges, whatever that state has.
     const mostRead = () => (to === entries ? to : Math.max(to, costOfMatching(reader, collection, filter).documents));
     if (!isExact && (entries === 0 || mostRead() > liveLimits.liveDocuments)) return undefined;
     // Only exact ranges tell at which place the list ends.

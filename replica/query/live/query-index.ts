@@ -1,10 +1,11 @@
 /**
  * Finds the live queries that the changes of a turn may concern: those whose filters can hold for a document's state
  * before or after.
- * L12. A change is passed only to queries of its collection whose filters can hold for it. Each query is filed under
- *      the keys of one cover of its filter, or under its combined keys (Q51): single keys in a map, intervals in a
- *      tree. So a change costs as many steps as it concerns queries, however many there are. A query whose
- *      filter has no cover gets every change of its collection.
+ *
+ * A change is passed only to queries of its collection whose filters can hold for it. Each query is filed under the
+ * keys of one cover of its filter, or under its combined keys: single keys in a map, intervals in a tree. So a
+ * change costs as many steps as it concerns queries, however many there are. A query whose filter has no cover gets
+ * every change of its collection.
  */
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import type { Path } from '../../values/keypath.ts';

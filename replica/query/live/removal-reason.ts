@@ -5,7 +5,7 @@ import type { StoredDocument } from '../stored-document.ts';
 export type RemovalReason = 'REMOVED' | 'EVICTED' | 'LEFT_RESULT' | 'ACCESS_LOST';
 
 /**
- * L5. The reason for which the reader last lost sight of the document. What happened to it after that is invisible to
+ * The reason for which the reader last lost sight of the document. What happened to it after that is invisible to
  * the reader, and must make no difference.
  * @param states of the document, oldest first; undefined where it did not exist
  * @param evicted whether the last state is undefined because the document was evicted

@@ -15,8 +15,8 @@ export interface Watched {
   /** The result is made of what these leave of the matches. The filter reads whole documents. */
   readonly masks?: readonly Mask[] | undefined;
   /**
-   * Given if the filter depends on other documents, so that the query is opened again, in one turn, when these change
-   * (L71): how many documents it may count then, or find by a search.
+   * Given if the filter depends on other documents. The query is reopened within one turn when these change, and this
+   * limits how many documents it may then count or find.
    */
   readonly most?: number | undefined;
 }
@@ -39,13 +39,13 @@ export interface LiveQuery<Result = DocumentList, Change = ResultChange> {
    * equal.
    */
   since(changes: readonly DocumentChange[]): Change;
-  /** Whether an index gives the result without a search. The query then lacks the matches past its window (L59). */
+  /** Whether an index gives the result without a search. The query then lacks the matches past its window. */
   readonly isServedByIndex: boolean;
   /**
-   * L71. The same query with other filters; this one stays as it is. It must not be served by an index.
+   * The same query with other filters. This query stays as it is, and must not be served by an index.
    * @param documents at least those for which one filter or mask holds and the other does not, each once
-   * @throws {PayloadTooLargeError} more documents are counted than the definition allows, or groups
-   *   take too much memory
+   * @throws {PayloadTooLargeError} more documents are counted than the definition allows, or groups take too much
+   * memory
    * @throws {BadUserInputError} there are too many groups
    */
   refiltered(filters: Filters, documents: readonly StoredDocument[]): LiveQuery<Result, Change>;

@@ -1,9 +1,11 @@
 /**
  * Computes the difference between two results, as the schema documents it: inserted, updated, removed and moved.
- * L4. It is minimal: `updated` has only documents that show something else, and `moved` the fewest that must move, so a
- *      reader that applies it redraws as little as possible. If either of two could move, the touched one does. Why
- *      segments: untouched documents form long runs in both results, and a run moves or stays as a whole. So the cost
- *      depends on the number of touched documents, not on the distances between them.
+ *
+ * The difference is minimal, so that a client redraws as little as possible. `updated` has only documents that look
+ * different, and `moved` the fewest that must move. If either of two could move, the written one does.
+ *
+ * Unwritten documents form long segments in both results, and a segment moves or stays as a whole. So the cost depends
+ * on the number of written documents, not on the distances between them.
  */
 import { showsSame } from '../../crdt/document.ts';
 import type { StoredDocument } from '../stored-document.ts';

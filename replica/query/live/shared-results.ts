@@ -1,13 +1,14 @@
 /**
- * Results that follow the changes of documents. Readers of equal definitions share one, and a change is passed only to
- * those that it may concern.
- * L12. Readers of equal definitions share one result. Each is notified of every change of it in the turn of `apply`,
- *      after all results have reached the new version; a closed reader is not notified any more, and one that was
- *      opened meanwhile is not notified of changes that its result already shows.
- * L67. A large result is read in several turns, over a view. What changes meanwhile is applied before its
- *      first reader gets it.
- * P95. If nobody lists the changes to another state, each result is read from that state beforehand, and takes the
- *      place of the present one.
+ * The live results of a replica. Subscribers with equal definitions share one result, and a write is passed only to the
+ * results that it may affect.
+ *
+ * Each subscriber is notified of every change in the turn of `apply`, after all results have reached the new version.
+ * One that has closed gets nothing more, and one that has opened meanwhile gets no change that its result already
+ * shows.
+ *
+ * A large first result is read from a view, over several turns. The writes during that time are applied before any
+ * subscriber gets it. If the replica switches to another state without a list of changes, each result is read from that
+ * state beforehand, and replaces the current one.
  */
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
@@ -25,7 +26,7 @@ export interface LiveReader<Result = DocumentList, Change = ResultChange> {
   readonly result: Result;
   /** The change from the result before `changes`, which have been applied, to the present result. */
   since(changes: readonly DocumentChange[]): Change;
-  /** L71. The next query that differs only in its lists of ids begins with this result. */
+  /** Makes the next query that differs only in its lists of ids start from this result. */
   preferAsBase(): void;
   close(): void;
 }

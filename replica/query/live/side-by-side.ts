@@ -1,7 +1,7 @@
 /**
  * Walks two lists side by side and reports runs of items that are the same object in both, and items that are only in
  * one.
- * L15. If one list was made from the other, shared nodes are skipped as a whole: the walk costs the differences.
+ * If one list was made from the other, shared nodes are skipped as a whole: the walk costs the differences.
  */
 
 import type { StoredDocument } from '../stored-document.ts';

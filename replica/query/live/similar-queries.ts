@@ -1,8 +1,9 @@
 /**
  * Live queries whose filters differ only in their lists of ids, as they do before and after a change behind a
- * reference (L63).
- * L71. A query that is opened in one turn begins with the result of a similar one, if that is cheaper than a search. It
- *      then reads only the documents that have one of the ids in which the lists differ.
+ * reference.
+ *
+ * A query that is opened in one turn begins with the result of a similar one, if that is cheaper than a search. It then
+ * reads only the documents that have one of the ids in which the lists differ.
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import { liveLimits } from '../../../common/limits/live-queries.ts';
@@ -95,7 +96,7 @@ function differenceOfLists(one: Watched, other: Watched): Filter {
   const filters = listsOf(one).flatMap(({ list, isCertain }, place): readonly Filter[] => {
     const [before, after] = [new Set(list.values), new Set(others[place]?.list.values)];
     const values = [...before, ...after].filter((value) => before.has(value) !== after.has(value));
-    // R2. One of the values may be that of another creator, under which no index has the document.
+    // One of the values may be that of a concurrent creator, under which no index lists the document (R2).
     return isCertain && values.length > 0 ? [{ ...list, values }, unsettled] : [{ ...list, values }];
   });
   return { kind: 'or', filters };

@@ -1,5 +1,5 @@
 /**
- * P95. The results of live queries over a state that is to replace the present one. A result of few steps is read by
+ * The results of live queries over a state that is to replace the present one. A result of few steps is read by
  * itself. The others of a collection share one scan: thousands of clients may each have a filter that no index serves.
  */
 import { atOnce, type Steps } from '../../environment/turns.ts';
@@ -60,7 +60,7 @@ function* within<Result>(most: number, steps: Steps<Result>): Steps<Result | und
   return undefined;
 }
 
-/** A state without documents. It has the same indexes, so that a result keeps only a window where it can (L59). */
+/** A state without documents. It has the same indexes, so that a result keeps only a window where it can. */
 const emptied = (reader: DocumentReader): DocumentReader => ({
   get: () => undefined,
   all: () => [],

@@ -19,8 +19,8 @@ export interface Watcher {
   /** The live queries that it serves, and their readers. By default, it counts as one reader. */
   readonly size?: { readonly queries: number; readonly readers: number };
   /**
-   * Called before any reader of a live query is notified (L12).
-   * @param touched undefined if anything may have changed (P95)
+   * Called before any reader of a live query is notified.
+   * @param touched undefined if anything may have changed
    */
   judge(touched: Touched | undefined): void;
   /** Called after `judge`, in the same turn, with the readers of live queries. */

@@ -1,11 +1,11 @@
 /**
  * Cursors: places in an order, as opaque text. A cursor holds the order's values and the `_id` of the document that it
- * was made from, so it stays valid when documents are added and removed.
- * L10. A cursor names the place that its document had, whether or not the document still exists.
- * L11. A cursor is small, however large the document's values are: instead of a large value it holds a prefix (of a
- *      string) or the type, and a digest. While the document still has that value, the value itself is used. Otherwise,
- *      documents that the prefix cannot distinguish from it count as beyond the cursor, in both directions: they may be
- *      repeated, but are never skipped.
+ * was made from, so it stays valid when that document changes or is removed.
+ *
+ * A cursor is small, however large the document's values are: instead of a large value it holds a prefix (of a string)
+ * or the type, and a digest. While the document still has that value, the value itself is used. Otherwise, documents
+ * that the prefix cannot distinguish from it count as beyond the cursor, in both directions: they may be repeated, but
+ * are never skipped.
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';

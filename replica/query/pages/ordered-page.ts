@@ -18,7 +18,8 @@ export function* orderedPage(plan: OrderedPlan, order: readonly OrderField[], cu
   const [start, end] = placesBetween(plan, order, cut);
   const isFromEnd = first === undefined && last !== undefined;
   const size = first ?? last ?? Number.POSITIVE_INFINITY;
-  // Q25. Exact entries tell where the page begins, and whether there is another. Otherwise, one more match tells.
+  // If the index decides the filter, its offsets show where the page begins, and whether another follows. Otherwise one
+  // more match is read.
   const begin = isExact ? Math.min(end, start + offset) : start;
   const places: Places = isFromEnd ? [end, begin] : [begin, end];
   const found = yield* isExact ? matches.read(places, size) : matches.read(places, size + 1, offset);
@@ -66,7 +67,9 @@ class OrderedMatches {
     this.#cut = cut;
   }
 
-  /** As many as are wanted, if there are so many. L22: undefined if the plan's longest walk does not tell. */
+  /**
+   * Reads up to `wanted` matches. Returns undefined if the plan's longest walk ends first, so that sorting is cheaper.
+   */
   *read([from, to]: Places, wanted: number, skipped = 0): Steps<StoredDocument[] | undefined> {
     const { longestWalk } = this.#plan;
     const end = from < to ? Math.min(to, from + longestWalk) : Math.max(to, from - longestWalk);

@@ -11,7 +11,7 @@ export interface PageRequest {
   readonly collection: string;
   readonly filter: Filter | undefined;
   readonly order: readonly OrderField[];
-  /** A17. The order reads what these leave of a document. The page has the whole documents. */
+  /** The documents are sorted without the fields that these masks hide. The page has the unmasked documents. */
   readonly masks?: readonly Mask[] | undefined;
   readonly first?: number | undefined;
   readonly after?: string | undefined;

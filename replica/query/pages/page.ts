@@ -1,11 +1,10 @@
 /**
- * Reads one page of a query: filter, sort, cut by cursors.
- * L9. Pages follow Relay: https://relay.dev/graphql/connections.htm#sec-Pagination-algorithm. The total counts all
- *      matches, whatever the page.
- * L22. If an index has the order, a page costs its length, plus the entries that do not match among as many matches;
- *      but at most twice the documents that the filter's own indexes find. The properties beside the page are
- *      computed on demand.
- * Q25. `offset` leaves out matches after the cursors have cut them, and before `first` does.
+ * Reads one page of a query: filter, sort, cut by cursors. Pages follow Relay:
+ * https://relay.dev/graphql/connections.htm#sec-Pagination-algorithm. `offset` skips matches after the cursors have
+ * been applied, and before `first` is. The total counts all matches, whatever the page.
+ *
+ * If an index has the order, a page costs its length, plus the non-matching entries among its matches. It costs at most
+ * twice the documents that the filter's own indexes find. The total and the page's flags are computed on demand.
  */
 
 import { indexLimits } from '../../../common/limits/indexes.ts';

@@ -1,6 +1,7 @@
 /**
  * The documents of some collections from a position of the log up to the version that readers see, and what a rule said
- * of them meanwhile. docs/internals/access.md, section "Access that is gained or lost".
+ * of them meanwhile. From this, `changes` and the subscription `transactions` find the documents that a user has gained
+ * or lost through a write to other documents (A12).
  */
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { Position, Time } from '../../crdt/version.ts';
@@ -41,9 +42,9 @@ export interface RememberedRemoval {
 }
 
 export interface Recollection {
-  /** Undefined if the document exists, never did, or was removed too long ago (P28). */
+  /** The removal of a document. Undefined if the document exists, never did, or was removed too long ago. */
   removalOf(name: DocumentName): RememberedRemoval | undefined;
-  /** Q42. Stores the changes of these fields from now on. */
+  /** Starts to store the earlier values of these fields on disk. */
   keep(fields: FieldsRead): void;
   /** The past of these fields, as far back as it is known. The caller must dispose of it. */
   longestPast(fields: FieldsRead): Steps<Past & Disposable>;
@@ -60,7 +61,7 @@ export function fieldsOf(filter: Filter): readonly string[] {
 export interface Timeline {
   /** @param position that of the documents behind the rule's references */
   holds(document: StoredDocument, position: Position): boolean;
-  /** A19. The fields that masks hide in this version. Equal lists have the same objects in the same order. */
+  /** The fields that masks hide in this version of a document. Equal lists have the same objects in the same order. */
   maskedIn(document: StoredDocument, position: Position): readonly Path[];
   /** The positions at which a verdict on this version may turn, because of other documents. */
   turnsOf(document: StoredDocument): readonly Position[];

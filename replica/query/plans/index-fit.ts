@@ -1,7 +1,8 @@
 /**
  * What an index can do for a filter. It follows from their fields alone, without a look at the entries.
- * Q1.  The leading fields for which the filter lists single keys, and one field after them, cut ranges out of an index.
- *      Conditions on its other fields are tested on the keys. Only the rest is tested on documents.
+ *
+ * The leading fields for which the filter lists single keys, and one field after them, cut ranges out of an index.
+ * Conditions on its other fields are tested on the keys. Only the rest is tested on documents.
  */
 import type { Path } from '../../values/keypath.ts';
 import { storedPath } from '../filters/fields.ts';
@@ -30,7 +31,7 @@ export interface IndexFit {
   readonly tests: readonly { readonly place: number; readonly keys: KeySet }[];
   /** The conditions that neither the ranges nor the tests imply. */
   readonly rest: readonly Condition[];
-  /** Q10. A `contains` that the ranges imply only if they have no entry of a text. */
+  /** A `contains` that the ranges decide only if they have no entry for a text, in which it would match substrings. */
   readonly unlessText: Condition | undefined;
 }
 
@@ -91,10 +92,10 @@ function fitOf(
 }
 
 /**
- * Q27. The same fit with lists for more leading fields, although the filter has none: those of the keys that the index
- * has there.
- * @param prefixes all beginnings of the keys in the fit's ranges, at least one; no field that they add is a list
- * or a map
+ * A skip scan: the same fit with lists of keys for more leading fields, taken from the index because the filter gives
+ * none.
+ * @param prefixes all beginnings of the keys in the fit's ranges, at least one; no field that they add is a list or a
+ * map
  */
 export function withLists(fit: IndexFit, prefixes: readonly (readonly Key[])[]): IndexFit {
   const equal = prefixes[0]?.length ?? fit.equal;
@@ -120,7 +121,7 @@ function choicesIn({ kind, path }: IndexField, { conditions }: Conjunction): rea
   return kind === 'keys' ? conditions.flatMap((condition) => keyOf(path, condition) ?? []) : [];
 }
 
-/** Q90. A condition that no document without conflicts meets. */
+/** The keys for the index of conflicts, which serves only a condition that no document without conflicts meets. */
 function onlyConflicting(conflicts: Path, condition: Condition): OneOfSeveral | undefined {
   const keys = condition.pieces.find(({ path }) => samePath(path, conflicts))?.keys;
   if (keys === undefined || hasKey(keys, false)) return undefined;

@@ -13,7 +13,10 @@ export interface PlainOrder extends Omit<IndexOrder, 'leading'> {
   readonly paths: readonly Path[];
 }
 
-/** Undefined if no index can have the order: its fields differ in direction or in Q28, or one comes after `_id`. */
+/**
+ * The order in the form that an index can deliver. Returns undefined if its fields differ in direction, or in whether a
+ * missing value ties with null, or if one comes after `_id`.
+ */
 export function plainOrder(order: readonly OrderField[], conjunction: Conjunction): PlainOrder | undefined {
   const last = order.at(-1);
   const tie = last !== undefined && isIdPath(last.path) ? last : undefined;
@@ -42,7 +45,10 @@ export function plainOrder(order: readonly OrderField[], conjunction: Conjunctio
   };
 }
 
-/** Q1. The index must end with the order's fields. A plan also needs a list of the keys of each leading field. */
+/**
+ * How an index delivers an order. It must end with the order's fields, and a plan needs a list of keys for each field
+ * before them.
+ */
 export function orderIn(shape: IndexShape, { paths, ...order }: PlainOrder): IndexOrder | undefined {
   const leading = (isIdPath(shape.path) ? 0 : shape.fields.length) - paths.length;
   const hasOrder = leading >= 0 && paths.every((path, at) => placeOfValue(shape, path) === leading + at);

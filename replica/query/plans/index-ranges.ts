@@ -136,7 +136,7 @@ export interface AlikeEntries {
 const keysForSearch = 8;
 
 /**
- * Q22. Counts the entries that pass by their leading fields, and jumps over equal ones. The caller may pause after each
+ * Counts the entries that pass by their leading fields, and jumps over equal ones. The caller may pause after each
  * batch.
  * @param fields how many leading fields the caller reads
  */

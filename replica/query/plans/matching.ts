@@ -87,7 +87,7 @@ export function* matchingIds(
   else for (const matches of matchesBy(planner, search, noPaths)) yield matches.map(({ id }) => id);
 }
 
-/** Q21. The number of matches. It reads no document if the fields of one index decide the filter. */
+/** The number of matches. It reads no document if the fields of one index decide the filter. */
 export function* countMatches(reader: DocumentReader, collection: string, filter: Filter | undefined): Steps<number> {
   const planner = yield* plannerFor(reader, collection, filter, neededForIds);
   const search = planner.search(noPaths);

@@ -1,6 +1,6 @@
 /**
- * Q102. Decides whether a query needs an unfinished index: it would read much of a large collection without it. Other
- *       queries go on with the indexes that are whole.
+ * Decides whether a query must wait for an unfinished index, because it would read much of a large collection without
+ * it. Other queries use the complete indexes.
  */
 import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { Steps } from '../../environment/turns.ts';

@@ -1,9 +1,10 @@
 /**
- * A run in an order in which a missing value ties with null. The index keeps the two apart, for filters and for the
- * generic order.
- * Q28. A block is the entries that agree up to a field in which they have null or nothing. It has the same offsets in
- *      both orders, so only a block that a page or a cursor touches is merged, and by searches instead of a sort.
- *      A missing counter ties with 0, so all entries that agree up to a counter are a block too.
+ * Reads an index in an order in which a missing value ties with null, as in the typed API. The index keeps the two
+ * apart, for filters and for the generic API.
+ *
+ * A block is the entries that are equal up to a field in which they have null or no value. It has the same offsets in
+ * both orders, so only a block that a page or a cursor touches is merged, by searches instead of a sort. A missing
+ * counter ties with 0, so all entries that are equal up to a counter are a block too.
  */
 import { invariant } from '../../../common/invariant.ts';
 import { compareStrings, compareValues } from '../../values/value.ts';

@@ -19,7 +19,7 @@ export interface IndexOrder {
   readonly areKeysFalling: boolean;
   readonly areIdsFalling: boolean;
   readonly isMissingNull: boolean;
-  /** Q28. The fields of the order in which a missing value ties with 0. */
+  /** The fields of the order in which a missing value ties with 0. */
   readonly zeroPlaces: readonly number[];
 }
 
@@ -141,7 +141,7 @@ export class OrderedEntries {
   }
 
   /**
-   * Q24. A point from which a walk reaches a place after a few entries for each run. Each round takes the middle entry
+   * A point from which a walk reaches a place after a few entries for each run. Each round takes the middle entry
    * of what is left of one run, finds it in the other runs, and keeps the side that has the place.
    */
   *#pointNear(place: number, step: 1 | -1): Generator<readonly never[], Point, undefined> {

@@ -75,7 +75,10 @@ export function orderedPlan(
 const canMerge = ({ fit, sorted: { leading } }: Walk): boolean =>
   leading === 0 || (leading <= fit.equal && fit.rangeCount <= mostRuns);
 
-/** Q27. Undefined if the filter lists the keys of all leading fields, or if the index has too many there. */
+/**
+ * Tries a skip scan: takes the keys of the leading fields from the index. Returns undefined if the filter lists them
+ * all, or if the index has too many.
+ */
 function listedWalk(planner: Planner, { fit, sorted }: Walk): Walk | undefined {
   const { shape, equal, levels, rangeCount } = fit;
   if (sorted.leading <= equal || (shape.several ?? -1) >= equal || rangeCount > mostPrefixes) return undefined;
@@ -95,7 +98,7 @@ function exactPlan(planner: Planner, walks: readonly Walk[]): OrderedPlan | unde
   return undefined;
 }
 
-/** Q23. The cheapest walk that tests entries, if it should cost less than to find all matches and sort them. */
+/** The cheapest walk that tests entries, if it should cost less than to find all matches and sort them. */
 function testingPlan(
   planner: Planner,
   walks: readonly Walk[],
@@ -173,7 +176,7 @@ export const orderedPlannerFor = (
   wanted: number | undefined,
 ): Steps<Planner> => plannerFor(reader, collection, filter, (trial) => neededForOrder(trial, order, wanted));
 
-/** Q102. The unfinished index that serves a sorted query best; undefined if the others serve it well enough. */
+/** The unfinished index that serves a sorted query best; undefined if the others serve it well enough. */
 function neededForOrder(planner: Planner, order: readonly OrderField[], wanted: number | undefined): Path | undefined {
   const plan = orderedPlan(planner, order, wanted);
   if (plan !== undefined && endsSoon(plan, wanted)) return undefined;

@@ -94,7 +94,10 @@ export class Planner {
     return [...this.#measured].flatMap(([fit, ranges]) => (ranges === undefined ? fit : []));
   }
 
-  /** Q20. Ranges take `certain` and `complete` for granted until they pass through here. */
+  /**
+   * Takes out of the ranges the unsettled and incomplete documents that fail the filter. Until then, ranges assume that
+   * `certain` and `complete` hold.
+   */
   settled(ranges: IndexRanges): IndexRanges {
     const { reader, collection, filter } = this;
     return this.#hasCertain && filter !== undefined ? settledRanges(reader, collection, filter, ranges) : ranges;
@@ -153,7 +156,7 @@ export class Planner {
   }
 
   /**
-   * Q23. Estimates the number of matches from the ranges that were measured. It takes conditions on different fields as
+   * Estimates the number of matches from the ranges that were measured. It takes conditions on different fields as
    * independent.
    */
   estimate(): number {

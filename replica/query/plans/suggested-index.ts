@@ -1,4 +1,4 @@
-/** Q26. The index that would serve a filter and an order best. It follows from these alone, whatever the data. */
+/** The index that would serve a filter and an order best. It follows from these alone, whatever the data. */
 import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';

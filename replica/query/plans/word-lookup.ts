@@ -39,7 +39,8 @@ const documentsAtOnce = 32;
 const stepsBeforeSeek = 3;
 
 /**
- * A match has the relevance of its best reading (Q67).
+ * Finds the matches of a search. A search may be split into words in several ways, and a match gets the relevance of
+ * the best one.
  * @returns the relevance of each match by its id; undefined if reading `documents` is cheaper, or takes less memory
  */
 export function* lookUp(lookup: WordLookup): Steps<ReadonlyMap<string, number> | undefined> {
@@ -57,7 +58,7 @@ export function* lookUp(lookup: WordLookup): Steps<ReadonlyMap<string, number> |
 }
 
 /**
- * Q66. Intersects the entries of the words, the rarest first. It reads documents only if those that are left are
+ * Intersects the entries of the words, the rarest first. It reads documents only if those that are left are
  * cheaper than the entries of the next word.
  */
 function* matchesOf(lookup: WordLookup, words: readonly Wanted[]): Steps<Map<string, number> | undefined> {

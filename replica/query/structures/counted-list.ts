@@ -2,13 +2,14 @@
  * Counted list: a list that finds, inserts and deletes at any index in logarithmic time. It is a B+ tree whose branches
  * store how many items are below them. It has no order of its own: an owner that keeps it sorted finds places with
  * countWhile.
- * L16. `freeze` returns the current content, unchanged for as long as anyone holds it: the next writes copy the nodes
- *      on their path, once each. Finding, inserting and deleting cost the depth, in whatever order items are added and
- *      removed.
+ *
+ * `freeze` returns the current content, unchanged for as long as anyone holds it: the next writes copy the nodes on
+ * their path, once each. Finding, inserting and deleting cost the depth, in whatever order items are added and removed.
+ *
  * Sources: Bayer and McCreight, Organization and Maintenance of Large Ordered Indexes (1972); order statistics as in
  * Cormen, Leiserson, Rivest and Stein, Introduction to Algorithms, chapter 17; copying as in Rodeh, B-trees, Shadowing,
- * and Clones (ACM Transactions on Storage, 2008).
- * Invariant: only a root may be empty, all leaves are equally deep, and no node has more than `widest` members.
+ * and Clones (ACM Transactions on Storage, 2008). Invariant: only a root may be empty, all leaves are equally deep, and
+ * no node has more than `widest` members.
  */
 import { invariant } from '../../../common/invariant.ts';
 

@@ -1,11 +1,13 @@
 /**
  * A search, and the relevance of a document for it. The relevance is the value at a computed keypath, so filters,
  * orders, cursors and live queries treat it like any number.
- * Q61. A document matches if its fields together have every word of the search; the last word, and each Korean
- *      word, may be a prefix.
- * Q62. Relevance depends on the document and the search only: statistics of the collection would tell of hidden
- *      documents, and would reorder live results at every write. The fields of the words count first, then whether the
- *      last word is whole, then how often the words occur.
+ *
+ * A document matches if its fields together have every word of the search; the last word, and each Korean word, may be
+ * a prefix.
+ *
+ * Relevance depends on the document and the search only: statistics of the collection would tell of hidden documents,
+ * and would reorder live results at every write. The fields of the words count first, then whether the last word is
+ * whole, then how often the words occur.
  */
 
 import { queryLimits } from '../../../common/limits/queries.ts';

@@ -1,7 +1,6 @@
 /**
- * Counts the words of a field.
- * Q69. A long text is split in steps, and its counts are kept for a while. So whatever cannot pause, such as the change
- *      of an index or of a live result, finds the counts that were made in earlier turns.
+ * Counts the words of a field. A long text is split ahead of time, in steps, and its counts are cached for a while. So
+ * work that cannot pause, such as updating an index or a live result, finds them ready.
  */
 
 import { queryLimits } from '../../../common/limits/queries.ts';

@@ -1,7 +1,7 @@
 /**
  * The code that splits texts into words, for the modules that a device shares with the server. They must not import
  * it, or every page would download it. At the server, it registers itself here as it loads. A device's session does
- * that for the chunk for searches, because React Native runs a module only at its first use (V201).
+ * that for the chunk for searches, because React Native runs a module only at its first use.
  */
 import { invariant } from '../../../common/invariant.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';

@@ -1,8 +1,9 @@
 /**
  * The keys of a text index: one for each distinct word of a document. `dra Xk3pQgon 10` is "dragon", in the tenant
  * `Xk3pQ`, once in the first field and never in the second.
- * Q63. The tenant stands after the first three letters of the word. So the words of one tenant that begin alike are one
- *      range, whatever words the others use; and a search in all tenants visits only those that have these letters.
+ *
+ * The tenant stands after the first three letters of the word. So the words of one tenant that begin alike are one
+ * range, whatever words the others use; and a search in all tenants visits only those that have these letters.
  */
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Path } from '../../values/keypath.ts';

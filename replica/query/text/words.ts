@@ -1,8 +1,10 @@
 /**
  * Splits a text into words.
- * Q60. A word consists of letters, digits and marks, with case and accents folded. All else separates words, and so
- *      does `Intl.Segmenter` within scripts that have no spaces. The time is linear in the length of the text.
- * Q68. A text is also found by the variants of its words: `wifi` for Wi-Fi, and `c++` beside `c`.
+ *
+ * A word consists of letters, digits and marks, with case and accents folded. All else separates words, and so does
+ * `Intl.Segmenter` within scripts that have no spaces. The time is linear in the length of the text.
+ *
+ * A text is also found by the variants of its words: `wifi` for Wi-Fi, and `c++` beside `c`.
  */
 import { queryLimits } from '../../../common/limits/queries.ts';
 import { once } from '../../../common/once.ts';
@@ -163,7 +165,7 @@ function asOneWord(chain: readonly string[]): readonly string[] {
 /** What the text of a search asks for. */
 export interface SearchWords {
   readonly words: readonly string[];
-  /** Q68. The other ways to divide the text. */
+  /** The other ways to divide the text into words, such as `wifi` for Wi-Fi. */
   readonly variants?: readonly (readonly string[])[] | undefined;
 }
 
@@ -190,7 +192,7 @@ export interface Wanted {
 }
 
 /**
- * Q67. The dictionaries lack unfinished words, so the segmenter splits the ラー of ラーメン into ラ and ー. The last
+ * The dictionaries lack unfinished words, so the segmenter splits the ラー of ラーメン into ラ and ー. The last
  * words of a search therefore also count as the beginning of one word, if their script has no spaces.
  * @returns the words as they are, their variants, and the words with the last two or more of them joined
  */
@@ -203,7 +205,7 @@ export function readingsOf({ words, variants = [] }: SearchWords): (readonly Wan
   return readings.map((reading) => reading.map((word, place) => wanted(word, place === reading.length - 1)));
 }
 
-/** Q61. Korean writes a particle or an ending onto nearly every word. */
+/** A Korean word also matches as a prefix, because Korean attaches a particle or an ending to nearly every word. */
 const wanted = (word: string, isLast: boolean): Wanted => ({
   word,
   isLast,

@@ -61,7 +61,7 @@ export function plainClient({ host, port }: RedisHost, address: RedisAddress, re
   return guardReplies(redis);
 }
 
-/** P60. The sentinels or nodes that can be asked: those in the URL, and those that they have named. */
+/** The sentinels or nodes that can be asked: those in the URL, and those that they have named. */
 export class Informants {
   readonly #address: RedisAddress;
   #named: readonly RedisHost[] = [];

@@ -1,5 +1,5 @@
 /**
- * Finds the nodes of a cluster that own keys. docs/internals/protocol.md, P60.
+ * Finds the nodes of a cluster that own keys.
  *
  * Why not ioredis' cluster client: it resends commands by itself, hides which of its connections is silent, and opens
  * connections that client.ts cannot give a server name or guard.

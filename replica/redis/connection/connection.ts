@@ -1,9 +1,8 @@
 /**
- * One connection to the server that takes a site's writes; it reconnects until it is closed.
- * docs/internals/protocol.md, P11 and P60 to P62.
- * A frozen server or a cut network closes no socket. So this side pings at intervals and, if no byte moves in either
- * direction, drops the connection and makes another. It counts turns of the event loop instead of time, so that a
- * process that was itself stopped reads the bytes that have arrived before it judges.
+ * One connection to the server that takes a site's writes; it reconnects until it is closed. A frozen server or a cut
+ * network closes no socket. So this side pings at intervals and, if no byte moves in either direction, drops the
+ * connection and makes another. It counts turns of the event loop instead of time, so that a process that was itself
+ * stopped reads the bytes that have arrived before it judges.
  */
 import { Redis } from 'ioredis';
 import { redisLimits } from '../../../common/limits/redis.ts';
@@ -32,7 +31,7 @@ export interface ConnectionOptions {
 }
 
 /**
- * P61. Replies of a server that does not take the site's writes (any more): another server does. Redis 6.2 wraps the
+ * Replies of a server that does not take the site's writes (any more): another server does. Redis 6.2 wraps the
  * reply that a script got in its own sentence.
  */
 const notHere = /(?:^|[ -])(?:MOVED|READONLY) /;
@@ -105,7 +104,7 @@ export class Connection {
     return this.#ready;
   }
 
-  /** P62. The command that publishes on the site's channels in the mode to which its subscribers listen. */
+  /** The command that publishes on the site's channels in the mode to which its subscribers listen. */
   get publishCommand(): 'PUBLISH' | 'SPUBLISH' {
     return this.#isSharded ? 'SPUBLISH' : 'PUBLISH';
   }
@@ -174,7 +173,7 @@ export class Connection {
   }
 
   /**
-   * P11. A ping answered with another ping's text shows that replies are out of step: each would be taken for another
+   * A ping answered with another ping's text shows that replies are out of step: each would be taken for another
    * command's.
    */
   #ask(): void {

@@ -1,7 +1,7 @@
 /**
  * Connects to the server that takes a site's writes: the given server, the master that sentinels report, or the node of
  * a cluster that owns the slot of the site's keys. It is looked up for each connection, so after a failover or a
- * migration of the slot the next connection is to the right server. docs/internals/protocol.md, P60 to P62.
+ * migration of the slot the next connection is to the right server.
  */
 
 import { connect, Socket } from 'node:net';
@@ -55,7 +55,10 @@ export function connectorOptions(options: ConnectorOptions): Omit<RedisOptions, 
   };
 }
 
-/** P60. A server that does not report its role is assumed to be a master. */
+/**
+ * A standby server is refused: it may lag, which would look like a log that was rolled back. A server that does not
+ * report its role is assumed to be a master.
+ */
 function isMaster(info: ServerInfo, failed: (problem: string) => void): boolean {
   if (info.role === undefined || info.role === 'master') return true;
   failed(`the server is a ${info.role}, read-only, and may be behind: waiting for a master`);

@@ -1,4 +1,4 @@
-/** Classifies failed Redis commands: was the command certainly not executed? docs/internals/protocol.md, P10. */
+/** Classifies failed Redis commands: was the command certainly not executed (P10)? */
 import { LogUnavailableError } from '../../../common/errors.ts';
 import { explained } from './problems.ts';
 

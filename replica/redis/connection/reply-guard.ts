@@ -1,5 +1,5 @@
 /**
- * P11. A reply that ioredis does not expect ends the connection. By itself, ioredis throws an uncaught error for some,
+ * A reply that ioredis does not expect ends the connection. By itself, ioredis throws an uncaught error for some,
  * such as a null that no command waits for, and carries on out of step after others. It has no option for this, so this
  * module wraps the private method through which it handles each reply. Other clients in the process are not affected.
  */

@@ -1,5 +1,5 @@
 /**
- * Finds the master that sentinels report, and hears of a new one. docs/internals/protocol.md, P60 and P61.
+ * Finds the master that sentinels report, and hears of a new one.
  *
  * Why not ioredis' connector for sentinels: it opens connections that client.ts cannot give a server name or guard.
  */

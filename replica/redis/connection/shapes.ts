@@ -1,4 +1,4 @@
-/** P11. Checks a reply's shape. A reply of the wrong shape is another command's, and says nothing about the site. */
+/** Checks a reply's shape. A reply of the wrong shape is another command's, and says nothing about the site. */
 import { outOfStep } from './problems.ts';
 
 /** Rejects as a command with an unknown outcome does. */

@@ -1,4 +1,4 @@
-/** Channel subscriptions over one connection, renewed after each reconnect. docs/internals/protocol.md, P12. */
+/** Channel subscriptions over one connection, renewed after each reconnect (P12). */
 import type { Connection } from './connection.ts';
 
 export interface ChannelHandlers {

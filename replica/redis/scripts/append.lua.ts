@@ -1,14 +1,14 @@
 /**
- * The append script. Redis runs it atomically, so it gives transactions their order. docs/internals/protocol.md has its
- * rules: chain hashes (P1), checksums (P2), skipped transactions (P3), the first one that it refuses (P4, P40), entries
- * (P5), and the sender's position (P6). P7: all checks precede the first write, and Redis refuses that one if it takes
+ * The append script. Redis runs it atomically, so it gives transactions their order. It admits them by the rules of
+ * replica/log/admission.ts, if the sender's head is in the log's history (P6), and writes the entries with their chain
+ * hashes and checksums (P2). All checks precede the first write, and Redis refuses that one if it takes
  * none (out of memory, read-only, failing disk). So the script writes everything or nothing. It uses only commands of
  * Redis 6.2.
  *
  * KEYS: log, its stream, origins
  * ARGV: a single argument, because each further one would cost the sender as much as many bytes.
  * - Its first line has the sender's log, position and mark, its secret, the publishing command, the channel, the format
- *   that it writes (P82), and the number of bytes that the frames share.
+ *   that it writes, and the number of bytes that the frames share.
  * - A line for each transaction has its origin, number, number before, the length of its frame, '!' if it is overdue or
  *   else '-', then origin and number of each dependency in its context.
  * - After an empty line come the shared bytes and all frames, one after another.
@@ -25,12 +25,12 @@ local seen_log, seen_position, seen_mark, secret, publish, channel, written, sha
 local list_end = string.find(given, '\\n\\n', list_start, true)
 local problem, log, position, mark, format = standing(KEYS[1], KEYS[2], seen_log, seen_position, seen_mark)
 if problem then return problem end
--- P82
+-- The sender must encode its batch again in the site's format.
 if format ~= written then return {'FORMAT', format} end
 
 -- The last numbers by origin; and the changed ones, as text and in order.
 local numbers, raised, touched, groups, group = {}, {}, {}, {}, nil
--- P63. If last numbers are missing, a transaction that is in the log already would be appended again.
+-- If last numbers are missing, a transaction that is in the log already would be appended again.
 local damaged = false
 local function known_number(origin)
   local number = numbers[origin]

@@ -1,7 +1,4 @@
-/**
- * Scripts that repair the keys beside the log, if they do not decode or do not match it: docs/internals/protocol.md,
- * P63 and P81.
- */
+/** Scripts that repair the keys beside the log, if they do not decode or do not match it. */
 import { typeFunctions } from './standing.lua.ts';
 
 /**

@@ -17,7 +17,7 @@ import {
 import { headFunctions, typeFunctions } from './standing.lua.ts';
 
 /**
- * P81. The head, atomically compared with the stream. KEYS: log, the stream of an id. ARGV: that id. Returns id,
+ * The head, atomically compared with the stream. KEYS: log, the stream of an id. ARGV: that id. Returns id,
  * position, mark and format of the head; then 1 if it is at the end of the stream, 0 if it is not or if the id is
  * another.
  */
@@ -28,9 +28,9 @@ return {head[1], head[2], head[3], head[4], is_there and 1 or 0}
 `;
 
 /**
- * Creates a log if there is none; P25. P7: its first write is one that Redis refuses if it accepts no writes. KEYS:
- * log, origins, manifest, the key that keeps the log. ARGV: id, mark at its start, milliseconds to keep it, the site's
- * format. Returns the head: id, position, mark.
+ * Creates a log if there is none, which is not trimmed at first. Its first write is one that Redis refuses if it
+ * accepts no writes. KEYS: log, origins, manifest, the key that keeps the log. ARGV: id, mark at its start,
+ * milliseconds to keep it, the site's format. Returns the head: id, position, mark.
  */
 const createScript = `
 local head = redis.call('HMGET', KEYS[1], 'id', 'position', 'mark')
@@ -42,7 +42,10 @@ if tonumber(ARGV[3]) > 0 then redis.call('SET', KEYS[4], ARGV[1], 'PX', ARGV[3])
 return {ARGV[1], '0', ARGV[2]}
 `;
 
-/** P83. KEYS: log. ARGV: the log's id, a format. Returns 1 if the site is now written in that format, else 0. */
+/**
+ * Raises the site's format (P83). KEYS: log. ARGV: the log's id, a format. Returns 1 if the site is now written in that
+ * format, else 0.
+ */
 const raiseFormatScript = `${headFunctions}
 local head = head_of(KEYS[1])
 if head[1] ~= ARGV[1] or tonumber(format_of(head[4])) >= tonumber(ARGV[2]) then return 0 end
@@ -50,7 +53,10 @@ redis.call('HSET', KEYS[1], 'format', ARGV[2])
 return 1
 `;
 
-/** P9. KEYS: origins. ARGV: origin, the expected number and secret, and the new ones. Returns 1 or 0. */
+/**
+ * Claims an origin for a new process. KEYS: origins. ARGV: origin, the expected number and secret, and the new ones.
+ * Returns 1 or 0.
+ */
 const claimScript = `${typeFunctions}
 if holds_other(KEYS[1]) then return 0 end
 if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
@@ -59,7 +65,7 @@ return 1
 `;
 
 /**
- * P8. Reads head and entries atomically. KEYS: log, a stream. ARGV: position after which to read, maximum of entries,
+ * Reads head and entries atomically. KEYS: log, a stream. ARGV: position after which to read, maximum of entries,
  * bytes at which to stop. Returns id, position, mark, format, then for each entry its id in the stream and its bytes.
  */
 const readScript = `${headFunctions}

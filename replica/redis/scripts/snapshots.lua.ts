@@ -1,10 +1,10 @@
 /**
- * Scripts for leases and snapshots. P7 holds for each: what can fail comes first, and Redis refuses the first write if
- * it takes none.
+ * Scripts for leases and snapshots. Each writes everything or nothing: what can fail comes first, and a Redis that
+ * accepts no writes refuses the first one.
  */
 import { standingFunctions, typeFunctions } from './standing.lua.ts';
 
-/** P81. A value under one of our keys that is not a hash is not ours, and is deleted. */
+/** A value under one of our keys that is not a hash is not ours, and is deleted. */
 const makeHash = `${typeFunctions}
 local function make_hash(key)
   if holds_other(key) then redis.call('DEL', key) end
@@ -12,7 +12,7 @@ end
 `;
 
 /**
- * P19, P64. A key without an expiry is not a lease, as it would be held for ever.
+ * A key without an expiry is not a lease, as it would be held for ever.
  * KEYS: lease. ARGV: token, milliseconds. Returns 1, or 0 if another holds the lease.
  */
 export const takeLeaseScript = `
@@ -21,20 +21,20 @@ redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1
 `;
 
-/** P19. KEYS: lease. ARGV: token, milliseconds. Returns 1, or 0 if the lease is not held with this token. */
+/** KEYS: lease. ARGV: token, milliseconds. Returns 1, or 0 if the lease is not held with this token. */
 export const renewLeaseScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 return redis.call('PEXPIRE', KEYS[1], ARGV[2])
 `;
 
-/** P19. KEYS: lease. ARGV: token. */
+/** KEYS: lease. ARGV: token. */
 export const releaseLeaseScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 return redis.call('DEL', KEYS[1])
 `;
 
 /**
- * P21. Removes malformed members from the list, as no one could delete their chunks.
+ * Removes malformed members from the list, as no one could delete their chunks.
  * KEYS: lease, list of generations. ARGV: token, generation, its number of chunks.
  * Returns {'LOST'}, or {'LISTED', then generation and number of chunks of each that was listed before}.
  */
@@ -57,8 +57,9 @@ return answer
 `;
 
 /**
- * P20. KEYS: log, its stream, lease, manifest. ARGV: the sender's log, position and mark; token, generation, the
- * manifest. Returns {'NAMED'}, {'LOST'}, or the problem that `standing` returns.
+ * Publishes a snapshot by storing its manifest. KEYS: log, its stream, lease, manifest. ARGV: the sender's log,
+ * position and mark; token, generation, the manifest. Returns {'NAMED'}, {'LOST'}, or the problem that `standing`
+ * returns.
  */
 export const nameScript = `${standingFunctions}
 ${makeHash}
@@ -71,9 +72,9 @@ return {'NAMED'}
 `;
 
 /**
- * P24, P25. Trims a limited number of positions at once, as all clients wait meanwhile.
+ * Trims a limited number of positions at once, as all clients wait meanwhile.
  * KEYS: log, its stream, manifest, the key that keeps the log. ARGV: the sender's log, position and mark; generation,
- * position up to which to trim, positions at once, 1 to trim a log that is kept (N9). Returns {'TRIMMED'}, {'MORE'},
+ * position up to which to trim, positions at once, 1 to trim a log that is kept. Returns {'TRIMMED'}, {'MORE'},
  * {'KEPT'}, or the problem that `standing` returns.
  */
 export const trimScript = `${standingFunctions}
@@ -90,8 +91,8 @@ return {now < up_to and 'MORE' or 'TRIMMED'}
 `;
 
 /**
- * P46. KEYS: the stream of a log that is about to begin. ARGV: milliseconds until it expires, then id and bytes of each
- * entry. Returns {'PREPARED'}, or {'UNREADABLE', reason}.
+ * Writes entries that a healer prepares. KEYS: the stream of a log that is about to begin. ARGV: milliseconds until it
+ * expires, then id and bytes of each entry. Returns {'PREPARED'}, or {'UNREADABLE', reason}.
  */
 export const prepareLogScript = `
 for index = 2, #ARGV, 2 do
@@ -111,7 +112,7 @@ return {'PREPARED'}
 `;
 
 /**
- * P47. Its first write is one that Redis refuses when it takes none.
+ * Switches to a healed log (P47). Its first write is one that Redis refuses when it takes none.
  * KEYS: log, the stream of the closed log, the stream of the new log, origins, manifest, lease, the key that keeps the
  * log. ARGV: token; log, position and mark at the end of the closed log, empty if there is none; the same of the new
  * log; generation, the manifest; then the name and last number of each origin. Returns 1 or 0.

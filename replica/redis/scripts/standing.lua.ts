@@ -1,5 +1,5 @@
 /**
- * Lua functions that check where the head of the log is. P81: holds_other tells whether a key holds a type other than a
+ * Lua functions that check where the head of the log is. `holds_other` tells whether a key holds a type other than a
  * hash, by a command that replicas need anyway.
  */
 export const typeFunctions = `
@@ -10,7 +10,7 @@ end
 `;
 
 /**
- * P63, P81. `head_of(log key)` returns id, position, mark and format, empty if the key holds another type.
+ * `head_of(log key)` returns id, position, mark and format, empty if the key holds another type.
  * `fits(stream, id, position, mark)` tells whether a head is at the end of the stream of its id; it is also true if the
  * stream cannot tell.
  */
@@ -20,7 +20,7 @@ local function head_of(log_key)
   if not found.err then return found end
   return holds_other(log_key) and {'', '', '', ''} or error(found.err, 0)
 end
--- P82. A site that does not say its format is written in the first one.
+-- A site that does not say its format is written in the first one.
 local function format_of(value)
   return type(value) == 'string' and string.match(value, '^[1-9]%d?%d?$') or '1'
 end
@@ -46,8 +46,8 @@ end
 `;
 
 /**
- * P6, in Lua: whether a sender's position is in the log's history. It begins every script that writes to the log, or
- * names or trims a snapshot; docs/internals/protocol.md.
+ * Checks in Lua whether a sender's head is in the log's history (P6). It begins every script that writes to the log, or
+ * names or trims a snapshot.
  *
  * `standing(log key, stream, the sender's log, position and mark)` returns nil, and id, position, mark and format of
  * the head; or the script's reply: {'REPLACED', 'UNREADABLE' or 'DAMAGED', reason}. `text` formats numbers that Lua

@@ -41,7 +41,7 @@ export interface HubSite extends OwnSite {
 }
 
 /**
- * S6, S12. Appends past the outbox, so nothing is journaled, and applies what the log took.
+ * Appends to the log directly, so that nothing is journaled, and applies what the log took (S12).
  * @param prefix the one that the deltas were made for
  * @returns whether the log has all of them
  * @throws {LogUnavailableError} @throws {LogReplacedError} @throws {StoreUnavailableError}

@@ -1,4 +1,4 @@
-/** S21. Decides which attachments a spoke may have, and which it owes. docs/internals/linked-sites.md. */
+/** S21. Decides which attachments a spoke may have, and which it owes. */
 import { linkedFileLimits, siteLimits } from '../../../common/limits/linked-sites.ts';
 import { namedAttachments } from '../../crdt/attachments.ts';
 import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
@@ -99,7 +99,7 @@ export class SpokeAttachments {
     return [...added.values()];
   }
 
-  /** S51. The spoke's rights to the attachments of a write that the hub refuses. */
+  /** The spoke's rights to the attachments of a write that the hub refuses. */
   *rightsIn(delta: Delta, records: ReadonlyMap<string, PushedRecord>): Steps<ReadonlyMap<string, AttachmentRight>> {
     const rights = new Map<string, AttachmentRight>();
     for (const id of [...new Set(delta.operations.flatMap(attachmentsPutIn))].slice(0, siteLimits.messageItems)) {

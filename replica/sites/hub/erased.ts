@@ -1,4 +1,4 @@
-/** X10. Takes late writes to erased documents out of a spoke's transaction, so that the hub's log never has them. */
+/** Takes late writes to erased documents out of a spoke's transaction, so that the hub's log never has them. */
 import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import { tombstoneOf } from '../../erasure/tombstones.ts';

@@ -1,4 +1,4 @@
-/** S60 to S63. Tells a request's first run from its second, and makes the hub's notes on both. Serves one message. */
+/** S60. Tells a request's first run from its second, and makes the hub's notes on both. Serves one message. */
 import type { KeyedTransaction } from '../../codec/idempotency-codec.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import { type Delta, type DocumentName, type DocumentOperations, type DotName, keyOf } from '../../crdt/delta.ts';
@@ -84,7 +84,7 @@ export class IntakeRequests {
     return yield* recordOfRequest(recording, idempotency, operations);
   }
 
-  /** S61. Tells the operator if the hub may have dropped the record of an earlier run. */
+  /** Tells the operator if the hub may have dropped the record of an earlier run. */
   #doubtAbout(delta: Delta): readonly DocumentOperations[] {
     if (delta.idempotency === undefined) return [];
     const { overdueUntil } = horizonIn(this.#taker.prefix.state(requestRecordsCollection, horizonId));

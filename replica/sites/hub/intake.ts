@@ -1,4 +1,7 @@
-/** S6 to S8, S20. Turns the writes of a spoke into transactions for the hub's log. */
+/**
+ * Turns the writes of a spoke into transactions for the hub's log. They keep their origins and numbers, so the log
+ * skips a write that is sent again.
+ */
 
 import { MalformedBytesError, PayloadTooLargeError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -64,7 +67,8 @@ function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
   const { origin, number, operations, idempotency, author, subject, observed, undoes, asAdmin } = delta;
   if (!isOrigin(origin) || spokeOf(origin) !== spoke || delta.refresh || operations.length === 0)
     throw new MalformedBytesError(`the spoke ${spoke} sent what is no write of its own`);
-  // S20
+  // A time in the future is replaced. Idempotency keys and removals expire by the newest time in the log, so one wrong
+  // clock would make the hub forget them early.
   const time = millisecondsOf(delta.time) > now + logLimits.clockDriftMilliseconds ? timeAt(now) : delta.time;
   const earlier = delta.earlier && { ...delta.earlier, time: Math.min(delta.earlier.time, time) };
   const context = contextAfter(delta.context.numberBefore);
@@ -124,8 +128,8 @@ class Judge {
   }
 
   /**
-   * S8, S62. The request has counted, so the write adds nothing, and loses its key: the log may have forgotten that.
-   * It leaves no record of a refusal either, or an operator would write it a second time.
+   * The request has taken effect at another site, so this write adds nothing (S60). It loses its key, which the log may
+   * have forgotten. It leaves no record of a refusal either, or an operator would write it a second time.
    */
   *#secondRun(write: SpokeWrite, first: DotName, wasRefused: boolean): Steps<Delta> {
     const { delta, writer } = write;
@@ -180,7 +184,10 @@ class Judge {
     return written;
   }
 
-  /** S33, S35 */
+  /**
+   * The hub's notes on a write: the values by which its documents were in a scope, and the removals whose `onRemove`
+   * the hub must complete.
+   */
   *#notesOf(written: readonly Written[], writer: Writer, delta: Delta): Steps<readonly DocumentOperations[]> {
     const { collections, prefix, now } = this.#intake;
     if (collections === undefined) return [];
@@ -196,7 +203,7 @@ class Judge {
     if (delta.undoes !== undefined) {
       const mayHaveCascaded = written.some(({ collection }) => collections.withDependents.has(collection));
       notes.push(...this.#undos.notesOf(delta.undoes, mayHaveCascaded));
-      // H27. The undo of a creation starts no cascade.
+      // The undo of a creation starts no cascade.
       if (!(yield* this.#undos.isRedo(delta))) return notes;
     }
     const cascades = written
@@ -210,7 +217,10 @@ class Judge {
     return [...notes, ...cascades];
   }
 
-  /** S34 */
+  /**
+   * The transaction that takes the place of a refused write (S7). A refused creation also bars the spoke from editing
+   * that id.
+   */
   *#refusal(delta: Delta, reason: string, writer: Writer): Steps<Delta> {
     const { spoke, now, attachments } = this.#intake;
     const rights = yield* attachments.rightsIn(delta, this.#records);

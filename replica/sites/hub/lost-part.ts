@@ -1,5 +1,5 @@
 /**
- * S38. Merges a spoke's copy of a document into the hub's, as operations. Entries keep their times, so they win and
+ * Merges a spoke's copy of a document into the hub's, as operations. Entries keep their times, so they win and
  * lose as they did, and a second copy adds nothing that the first one has brought.
  */
 import { sumOfAmounts } from '../../../common/amounts.ts';
@@ -24,7 +24,7 @@ export interface Histories {
   isKnownToSpoke(dot: DotName): boolean;
   /** An `awaited` write is missing at the hub, but another spoke has it in its backlog. */
   fateOf(dot: DotName): 'logged' | 'lost' | 'awaited';
-  /** P41. Whether the hub's log went on without some writes of an origin. */
+  /** Whether the hub's log has skipped some writes of an origin (P41). */
   hasGap(origin: Origin): boolean;
 }
 
@@ -88,7 +88,7 @@ function* lostAt(
       const isReset = hasReached(floorOf(cellIn(held.counter, cell) ?? cell), floorOf(cell));
       return isReset ? [] : { ...floor, ...floorOf(cell) };
     });
-    // M27. To remove the presence of a counter that lives on would reset the cells that have noted its dot.
+    // To remove the presence of a counter that lives on would reset the cells that have noted its dot.
     const dropped = droppedOf(counterIsLive(copy.counter) ? stampsBesidePresence(held) : stampsInNode(held));
     if (dropped.length + floors.length > 0)
       yield { operation: naming(dropped, { kind: 'remove', path, floors }), time: lost[0]?.stamp.time };
@@ -100,7 +100,7 @@ function* lostAt(
   }
   if (counterIsLive(copy.counter)) yield* lostIncrements(copy.counter, held.counter, histories, path);
   if (!mapIsLive(copy.map)) return;
-  // R1. A map without presence has only what outlived its removal.
+  // A map without a presence entry is a remnant (R1): it has only the writes that outlived its removal.
   const creations = copy.map.hasPresence ? [] : droppedOf(held.map?.presence ?? []);
   if (creations.length > 0)
     yield { operation: naming(creations, { kind: 'remove', path, floors: [] }), time: undefined };

@@ -1,6 +1,10 @@
 /**
- * S62, S63. A spoke's operation names only the entries that the spoke had. If a device has moved between sites, the
- * hub may have other entries that the operation must replace, or a later write that has replaced the operation.
+ * A spoke's operation names only the entries that the spoke had. If a device has moved between sites, the hub
+ * may have other entries that the operation must replace, or a later write that has replaced the operation.
+ *
+ * Timestamps cannot order a device's writes, because it takes its time from whichever site it uses. So it sends the
+ * place of each write in its queue. The operation covers an earlier entry of the same client, leaves a later one, and
+ * writes no value where a later write has assigned or removed its keypath.
  */
 import type { Delta, DocumentOperations, DotName, Floor, WireOperation } from '../../crdt/delta.ts';
 import type { DocumentNode } from '../../crdt/document-node.ts';
@@ -23,7 +27,7 @@ export interface SpokeWrite {
   readonly delta: Delta;
   readonly writer: Writer;
   readonly ordered: OrderedWrite | undefined;
-  /** W97. Whether the user had seen an entry at another site. */
+  /** Whether the user had seen an entry at another site. */
   readonly wasSeen?: ((dot: Dot) => boolean) | undefined;
 }
 
@@ -141,7 +145,7 @@ class MovedWrite {
     return kind === 'remove' || stamp.time <= delta.time;
   }
 
-  /** M33. A reset that covers all presence of a counter has seen all its increments, at whichever site. */
+  /** A reset that covers all presence of a counter has seen all its increments, at whichever site. */
   #furtherFloors(reset: Extract<WireOperation, { floors: unknown }>): readonly Floor[] {
     const node = nodeAt(this.#root, reset.path);
     if (node === undefined) return [];

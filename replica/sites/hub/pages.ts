@@ -1,4 +1,4 @@
-/** S9, S10. The documents that a spoke must get, and the pages in which they go there. */
+/** S10. The documents that a spoke must get, and the pages in which they go there. */
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
@@ -26,7 +26,7 @@ export class Pages {
   #confirmed = new Map<Origin, number>();
   /** Since the last page that had a document. */
   readonly #sentRecords = new Set<string>();
-  /** S19. By question. */
+  /** The answers for the spoke's questions about tokens, by question (S19). */
   readonly #answers = new Map<string, boolean>();
   readonly #unread = new Unanswered();
   #isEndDue = false;
@@ -34,7 +34,7 @@ export class Pages {
   isFollowed = false;
   /** The position of the cursor at which the connection has continued. */
   continuedAt: Position | undefined;
-  /** S19. The position up to which the spoke has this history's marks. Undefined if the spoke wants no marks. */
+  /** The position up to which the spoke has the chain hashes of this history (S19). Undefined if it wants none. */
   marksUpTo: Position | 'none' | undefined;
 
   constructor(prefix: Prefix, scope: Scope, attachments: SpokeAttachments, wire: Wire, turns: Turns) {
@@ -122,7 +122,8 @@ export class Pages {
         this.#prefix.documents.peek(this.#scope.sourceOf(name.collection), name.id),
       );
       if (typeof listed === 'object') {
-        // S21. Before their document, so no reader finds an attachment without its record. They may fill many pages.
+        // The records of attachments go before their document, so no reader finds an attachment without its record
+        // (S21). They may fill many pages.
         for (const [id, record] of this.#attachments.recordsIn(name, listed, this.#sentRecords)) {
           if (isFull()) break page;
           this.#sentRecords.add(id);

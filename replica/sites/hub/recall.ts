@@ -1,4 +1,10 @@
-/** S38. Takes back from a spoke's copies what the hub has lost, if its operator has asked for that. */
+/**
+ * Takes back from a spoke's copies what the hub has lost, if its operator has asked for that.
+ *
+ * The hub writes each lost entry again with its original time, so that it does not win over newer edits. It leaves out
+ * the writes of other spokes, which send these themselves. It removes a document that the spoke lacks only in a
+ * collection without a filter, because under a filter the document may just have left the scope.
+ */
 import { BadUserInputError, LogUnavailableError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
@@ -106,7 +112,10 @@ export class Recall {
     return lost.length === 0 || isWhole ? lost : [...this.#withheldCreation(document, listed, histories), ...lost];
   }
 
-  /** S33. The presence that intake has left out of an upsert. A removal would have left a note. */
+  /**
+   * The creation entry that the hub left out when it treated the spoke's upsert as an edit. A removal would have left a
+   * note.
+   */
   #withheldCreation(document: DocumentName, copy: DocumentState, histories: Histories): readonly LostOperation[] {
     const { site, prefix } = this.#parts;
     const isNoted = site.hubCollections()?.testedPaths.get(document.collection)?.length;

@@ -51,7 +51,10 @@ export function refusal(
   return { origin, number, context, time, operations: [record, ...rest] };
 }
 
-/** X10. A record without values. Its id is not the transaction's, whose other documents may count. */
+/**
+ * The record of creations that were dropped because of an erasure. It has no values, and an id of its own, as the
+ * transaction's other documents may take effect.
+ */
 export function droppedCreations(
   refuser: Refuser,
   delta: Delta,
@@ -64,7 +67,10 @@ export function droppedCreations(
   return operations.map((record) => ({ ...record, id: `${record.id}:erased` }));
 }
 
-/** S61. A record without values, which stands for all such transactions of one origin. */
+/**
+ * The record that tells the operator of writes that may repeat a request which the hub has forgotten. It has no values,
+ * and stands for all such writes of one origin. Refusing them would block all sales of a long outage.
+ */
 export function doubtfulRequests(refuser: Refuser, delta: Delta, untilMilliseconds: number): DocumentOperations[] {
   const until = new Date(untilMilliseconds).toISOString();
   const reason = `the hub has taken writes that were made before ${until}, but no longer has the idempotency keys of that time. A mutation that a device sent to two sites may have counted twice: check the counters that this spoke changes`;

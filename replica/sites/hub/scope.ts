@@ -46,7 +46,10 @@ export class Scope {
     return this.#byName.get(collection);
   }
 
-  /** S41. The collection of the hub from which the documents of a collection come. The methods take its states. */
+  /**
+   * The hub's collection from which the documents of a spoke's collection come: another one for shadows. The other
+   * methods take the states of that source.
+   */
   sourceOf(collection: string): string {
     return this.#byName.get(collection)?.shadows?.collection ?? collection;
   }
@@ -55,7 +58,10 @@ export class Scope {
     return this.sent(name, state) !== undefined;
   }
 
-  /** S33. @param noted has the implied values of its time already */
+  /**
+   * Whether a document's noted previous values match the scope.
+   * @param noted has the implied values of its time already
+   */
   hasNoted({ collection, id }: DocumentName, noted: DocumentState | undefined): boolean {
     const document = storedDocument(collection, id, noted);
     return document !== undefined && this.#byName.get(collection)?.isMatch(document) === true;
@@ -71,7 +77,7 @@ export class Scope {
     return fields.length === 0 ? undefined : withFields(undefined, fields);
   }
 
-  /** S11. @param read returns the state of the document; it is not asked about other collections */
+  /** @param read returns the state of the document; it is not asked about other collections */
   listed(name: DocumentName, read: () => DocumentState | undefined): Listed {
     if (!this.#byName.has(name.collection)) return 'LEFT';
     const document = storedDocument(name.collection, name.id, read());

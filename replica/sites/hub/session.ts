@@ -114,7 +114,7 @@ export class Session implements SiteConnection {
       else
         lane.add(bytes.length, async () => {
           await this.#pace.take(bytes.length, message?.kind === 'push' ? message.deltas.length : 0);
-          // S9
+          // This replica reads its log to the end first, so that it is not behind the one that served the spoke before.
           if (kind === 'hello' || kind === 'check' || kind === 'open') await this.#site.follower.catchUp();
           this.#wire.check();
           await this.#answer(message);
@@ -122,7 +122,7 @@ export class Session implements SiteConnection {
     });
   }
 
-  /** S22 */
+  /** Whether a message exceeds what a spoke may send, alone or with its unanswered ones (S22). */
   #isTooMuch(lane: Lane, bytes: number): boolean {
     const { pushMessageBytes, pushesAtOnce, unansweredBytes, messageBytes } = siteLimits;
     if (lane === this.#pushes)
@@ -192,7 +192,7 @@ export class Session implements SiteConnection {
     return version?.log === this.#prefix.head.log && this.#has(version) ? version.position : undefined;
   }
 
-  /** S15 */
+  /** Tells the spoke whether this log has its cursor, and for which origins it has lost writes (S15). */
   #check({ cursor, seen }: Message<'check'>): void {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
@@ -216,7 +216,10 @@ export class Session implements SiteConnection {
     void this.#wire.run(() => this.pages.send());
   }
 
-  /** S10. By collection; undefined if recent history cannot say that. */
+  /**
+   * The documents that changed since a cursor, by collection. Undefined if the recent history does not reach that far
+   * (S10).
+   */
   #changedSince(cursor: Head): ReadonlyMap<string, Formers> | undefined {
     const { recent } = this.#prefix;
     if (this.#positionOf(cursor) === undefined) return undefined;
@@ -251,7 +254,7 @@ export class Session implements SiteConnection {
     return { prefix: this.#prefix, spoke: this.name, scope: this.scope, attachments: this.#attachments };
   }
 
-  /** S6 */
+  /** Checks the writes that a spoke has pushed, and appends them to the log. */
   async #take(push: Message<'push'>): Promise<void> {
     const { timers, turns } = this.#site;
     const { pushTransactions, origins } = siteLimits;

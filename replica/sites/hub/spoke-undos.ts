@@ -1,4 +1,7 @@
-/** H31. Holds the undo of a spoke to what the hub knows and the spoke did not. Serves the writes of one message. */
+/**
+ * Adjusts a spoke's undo to the writes that the hub has and the spoke had not seen. It drops what is undone already,
+ * and the undo of a creation that somebody has edited. An instance serves the writes of one message.
+ */
 import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
 import { documentExists } from '../../crdt/document.ts';
 import type { Writer } from '../../crdt/version.ts';
@@ -56,21 +59,24 @@ export class SpokeUndos {
     return { ...delta, operations, conditions: [{ ...claim, seen: undefined }] };
   }
 
-  /** H32. Whether an undo makes a transaction again. Without its history, the hub cannot tell. */
+  /** Whether an undo is a redo: the undo of an undo. Without its history, the hub cannot tell. */
   *isRedo(delta: Delta): Steps<boolean> {
     const member = { transaction: eventIdOf(delta), undoes: delta.undoes };
     const hasHistory = this.#lineages.versions.status() !== undefined;
     return hasHistory && !(yield* this.#lineages.descentOf(member)).isInverse;
   }
 
-  /** H25, H32. @param mayHaveCascaded whether the undo writes a document that may have dependents */
+  /** @param mayHaveCascaded whether the undo writes a document that may have dependents */
   notesOf(undoes: string, mayHaveCascaded: boolean): readonly DocumentOperations[] {
     if (this.#lineages.versions.status() === undefined) return [];
     const names = [lastUndo, ...(mayHaveCascaded ? [{ collection: undoneRemovalsCollection, id: undoes }] : [])];
     return names.map((name) => ({ ...name, operations: assigning([['undoes', undoes]]) }));
   }
 
-  /** H40, H42. A creation's undo takes what the hub's sinks and migrations added. Undefined if a person has. */
+  /**
+   * Extends the undo of a creation to what the hub's sinks and migrations have added. Undefined if a person has written
+   * to the document.
+   */
   *#wholeRemoval(removal: DocumentOperations, writer: Writer, undoes: string): Steps<DocumentOperations | undefined> {
     const { former, state } = this.#drafts.transitionBy(removal, writer);
     if (!documentExists(state)) return removal;

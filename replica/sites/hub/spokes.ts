@@ -93,7 +93,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     if (this.#byName.size === 0) return;
     for (const { pages } of this.#byName.get(spokeOf(delta.origin) ?? '') ?? [])
       pages.confirm(delta.origin, delta.number);
-    // S38. The spoke hears of a recall when it connects again.
+    // A recall closes the spoke's connections, as it learns of the recall when it connects again.
     for (const { collection, id } of after)
       if (collection === recallsCollection) for (const session of this.#byName.get(id) ?? []) session.end();
     const { implied } = this.#site.state.prefix.documents;
@@ -115,7 +115,10 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
       }
   }
 
-  /** S15. A loaded state may be of another history, and nobody knows what changed with it. */
+  /**
+   * Call it when the replica's state may have been replaced. A loaded state may be of another history, and nobody knows
+   * what changed with it (S15).
+   */
   changed(): void {
     if (this.#prefix === this.#site.state.prefix) return;
     this.#prefix = this.#site.state.prefix;

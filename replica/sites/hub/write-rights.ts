@@ -1,4 +1,10 @@
-/** S7, S33, S34. Decides whether a spoke had the right to write to a document when it did. */
+/**
+ * S7. Decides whether a spoke had the right to write to a document when it did.
+ *
+ * A disconnected spoke may edit a document that has left its scope meanwhile. The hub accepts that if its notes show
+ * that the document was once inside, or if the edit cannot change anybody else's data. It judges by the scope that the
+ * spoke has when the write arrives.
+ */
 import type { DocumentName, DocumentOperations } from '../../crdt/delta.ts';
 import { applyOperations, documentExists, stampsInNode, valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
@@ -58,7 +64,7 @@ export class WriteRights {
   }
 
   /**
-   * S33. An upsert of nothing but the `_id` would make a lost document anew, outside every scope. Without its first
+   * An upsert of nothing but the `_id` would make a lost document anew, outside every scope. Without its first
    * operation, it leaves a remnant like any other edit.
    * @param hasSeenLost whether the transaction drops a dot that the hub lacks
    */

@@ -1,5 +1,5 @@
 /**
- * S63. A device numbers its writes in the order in which its user made them. Those that it sent to different sites may
+ * A device numbers its writes in the order in which its user made them. Those that it sent to different sites may
  * reach the hub in another order. So the hub notes, for each client and document, which write last changed each path.
  */
 import { logLimits } from '../../../common/limits/log.ts';

@@ -1,5 +1,5 @@
 /**
- * S60, S61. A hub records each request with an idempotency key that writes to a shared collection. The log forgets a
+ * S60. A hub records each request with an idempotency key that writes to a shared collection. The log forgets a
  * key after a day, but a record stays while an absent spoke may bring the same request. Spokes get the records that
  * concern their scope, so they answer a retry instead of running it.
  */
@@ -114,14 +114,14 @@ function recordIn(state: DocumentState | undefined): RequestRecord | undefined {
   return { counted, client, written, returned, atMilliseconds: note.atMilliseconds };
 }
 
-/** X8. The documents of which a record has values, and the time of those. */
+/** The documents of which a record has values, and the time of those. */
 export function documentsInRecord(state: DocumentState): readonly (DocumentName & { readonly time: Time })[] {
   const { written = [], returned = [], atMilliseconds = 0 } = recordIn(state) ?? {};
   const withValues = [...written, ...returned].filter(([, , versions]) => versions !== null);
   return withValues.map(([collection, id]) => ({ collection, id, time: timeAt(atMilliseconds) }));
 }
 
-/** X8. The fields of a record without the values of some documents. It still keeps its request from counting twice. */
+/** The fields of a record without the values of some documents. It still keeps its request from counting twice. */
 export function recordWithout(state: DocumentState, erased: readonly DocumentName[]): ValueObject {
   const record = recordIn(state);
   if (record === undefined) return {};

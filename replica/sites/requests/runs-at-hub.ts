@@ -1,5 +1,5 @@
 /**
- * S84. A request may run at a spoke just while a refresh brings its first run from the hub. The spoke would show both
+ * A request may run at a spoke just while a refresh brings its first run from the hub. The spoke would show both
  * until the hub has voided the second, and could sell a delivery twice. So its log voids the second run by itself.
  */
 import type { Delta } from '../../crdt/delta.ts';

@@ -1,6 +1,9 @@
 /**
- * S62. If a request ran at a spoke and elsewhere, the hub keeps the run that arrived first. The spoke's later writes
+ * If a request ran at a spoke and elsewhere, the hub keeps the run that arrived first. The spoke's later writes
  * name the entries of its own run, which the hub never gets. So the hub notes which transaction stands for that run.
+ *
+ * Known limit: if the first run enters the log after the hub has checked the spoke's run, but before it appends it, the
+ * log voids the spoke's run, and there is no note. An edit of that run's value then conflicts with the first run's.
  */
 import { type DocumentName, type DocumentOperations, type DotName, keyOf } from '../../crdt/delta.ts';
 import { sha1 } from '../../log/sealed.ts';

@@ -1,5 +1,5 @@
 /**
- * W97. A user may replace a value at a site that lacks it, because their device saw it at another site. The hub gets
+ * A user may replace a value at a site that lacks it, because their device saw it at another site. The hub gets
  * both writes, in either order. It then drops the value, which would otherwise stay as a conflict or as a remnant.
  */
 import { siteLimits } from '../../../common/limits/linked-sites.ts';

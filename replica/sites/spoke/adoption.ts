@@ -1,4 +1,7 @@
-/** S16. Writes the documents that a site had before their collection was shared anew, so that they reach the hub. */
+/**
+ * Adoption: writes again the documents that a site had before their collection was shared, so that they reach the hub.
+ * If both sites have an `_id`, the later value wins in each field, also in counters.
+ */
 
 import type { DotName } from '../../crdt/delta.ts';
 import { documentValue, stampsInNode } from '../../crdt/document.ts';
@@ -34,7 +37,7 @@ export function* obstacleIn(prefix: Prefix, collection: string, welcome: Message
   return undefined;
 }
 
-/** S36. The scope without some collections. */
+/** The scope without some collections. */
 export function scopeWithout(welcome: Message<'welcome'>, heldBack: ReadonlySet<string>): Message<'welcome'> {
   if (heldBack.size === 0) return welcome;
   const isKept = (collection: string) => !heldBack.has(collection);

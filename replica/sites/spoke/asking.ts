@@ -1,4 +1,4 @@
-/** S19. Writes the questions of this replica to the log, for the replica that has the bridge. */
+/** Writes this replica's questions about tokens to the log, for the replica that is connected to the hub (S19). */
 import { TidelineError } from '../../../common/errors.ts';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { pause } from '../../environment/timers.ts';

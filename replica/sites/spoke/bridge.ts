@@ -1,4 +1,4 @@
-/** S2. The spoke's end of one connection to its hub. */
+/** The spoke's end of one connection to its hub. */
 
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Numbers } from '../../crdt/delta.ts';
@@ -27,9 +27,9 @@ export interface SpokeSite extends OwnSite {
   readonly numbering: () => Numbering;
   readonly heartbeatMilliseconds: number;
   readonly contextMilliseconds: number;
-  /** S14. Whether a replica of the site still rejoins, or appends again. */
+  /** Whether a replica of the site is still rejoining its log, or appending lost transactions again. */
   readonly isRestless: () => boolean;
-  /** S15 */
+  /** Whether an operator has accepted that the hub has lost writes (S15). */
   readonly isLossAccepted: () => boolean;
   readonly backlogAgeMilliseconds: () => number;
 }
@@ -52,9 +52,12 @@ export class SpokeBridge implements Bridge {
   #comparison: Comparison | undefined;
   #incoming: Incoming | undefined;
   #pushing: Pushing | undefined;
-  /** S38. Copies take the room of writes at the hub. */
+  /**
+   * True while the spoke returns its copies. They use the hub's allowance for writes, so no writes are pushed
+   * meanwhile.
+   */
   #isReturning = false;
-  /** S36. By collection, why it stays local. */
+  /** For each collection of the scope that stays local, the reason. */
   #obstacles: ReadonlyMap<string, string> = new Map();
 
   constructor(site: SpokeSite, socket: SiteSocket, options: BridgeOptions) {
@@ -89,7 +92,7 @@ export class SpokeBridge implements Bridge {
     this.#wire.wake();
   }
 
-  /** S19 */
+  /** Asks the hub whether it has all that these tokens show (S19). */
   ask(tokens: readonly string[]): void {
     if (this.state === 'FOLLOWING') void this.#wire.run(() => void this.#wire.send({ kind: 'ask', tokens }));
   }
@@ -166,7 +169,7 @@ export class SpokeBridge implements Bridge {
     const { cursor, comparedAt, stored } = hub.settings;
     const now = Math.floor(site.timers.now());
     const { comparisonMilliseconds } = siteLimits;
-    // S13. The hub would list the stored pages again.
+    // With stored pages of a large refresh, the spoke names no cursor, or the hub would send those documents again.
     const open = {
       kind: 'open',
       cursor: cursor?.[3] === welcome.scope && stored === 0 ? hub.cursor : undefined,
@@ -194,7 +197,9 @@ export class SpokeBridge implements Bridge {
     await wire.ended;
   }
 
-  /** S16, S36 */
+  /**
+   * For each newly shared collection whose documents the spoke cannot adopt, the reason. Such a collection stays local.
+   */
   async #obstaclesTo(welcome: Message<'welcome'>): Promise<ReadonlyMap<string, string>> {
     const { shared } = this.prefix.hub.settings;
     const obstacles = new Map<string, string>();
@@ -220,7 +225,10 @@ export class SpokeBridge implements Bridge {
     incoming.isHeld = false;
   }
 
-  /** S37. Pauses whenever a refresh would revive something. Writes go on to the hub, and may end that. */
+  /**
+   * Follows the hub, and pauses whenever a refresh would bring removed data back (S37). Writes still go to the hub, and
+   * may end the pause.
+   */
   async #follow(incoming: Incoming): Promise<void> {
     const { timers, heartbeatMilliseconds } = this.#site;
     for (;;) {
@@ -242,7 +250,10 @@ export class SpokeBridge implements Bridge {
     return this.#wire.until(() => incoming.ends > ends);
   }
 
-  /** S38. A copy must follow each write that it shows, or the hub would take that write for lost. */
+  /**
+   * Returns the spoke's copies to a restored hub. A copy must follow each write that it shows, or the hub would take
+   * that write for lost.
+   */
   async #returnCopies(audit: LossAudit): Promise<void> {
     const isDrained = () => this.#pushing?.isDrained === true;
     for (const messages = copiesIn(this.prefix, audit); ; this.wake()) {
@@ -255,7 +266,10 @@ export class SpokeBridge implements Bridge {
     }
   }
 
-  /** S14. It does not wait for ever: a replica that cannot rejoin would keep all others from the hub. */
+  /**
+   * Waits while replicas of this site rejoin their log, but not for ever: one that cannot would keep all others from
+   * the hub.
+   */
   async #awaitRest(): Promise<void> {
     const { timers, heartbeatMilliseconds, contextMilliseconds, isRestless } = this.#site;
     for (let waited = 0; waited < contextMilliseconds && isRestless(); waited += heartbeatMilliseconds) {
@@ -283,7 +297,8 @@ export class SpokeBridge implements Bridge {
     if (!cursor) return undefined;
     const { hasCursor, isRecalled } = await check(noOthers);
     if (hasCursor) return undefined;
-    // S19. A spoke without marks trusts positions, which the hub now uses again. An empty range ends that trust.
+    // A spoke without the hub's chain hashes trusts positions, which the hub now uses again. Storing an empty range
+    // ends that trust (S19).
     if (marksBeginAfter(hub) === undefined)
       await refreshes.append({ settings: { marks: [cursor.position, cursor.mark] } });
     const needed = await turns.inBackground(neededNumbers(hub, confirmed));
@@ -297,7 +312,7 @@ export class SpokeBridge implements Bridge {
     }
   }
 
-  /** S13. Pages of a history that the hub lacks would raise `seen` above the state that the refresh leads to. */
+  /** Pages of a history that the hub lacks would raise `seen` above the state that the refresh leads to. */
   async #dropLostPages(refreshes: Refreshes): Promise<void> {
     const stored = await this.#site.turns.inBackground(refreshes.storedNumbers());
     const lower = await lowerNumbers(stored, (seen) =>
@@ -306,7 +321,7 @@ export class SpokeBridge implements Bridge {
     if (lower.size > 0) await refreshes.dropStored();
   }
 
-  /** S1, S16. From here on, writes to the scope's collections go to the backlog. */
+  /** Stores the scope (S1). From here on, writes to its collections go to the backlog. */
   async #share(refreshes: Refreshes, welcome: Message<'welcome'>): Promise<void> {
     const { name, shared, writable, filters } = welcome;
     const { turns, replica } = this.#site;
@@ -344,7 +359,7 @@ export class SpokeBridge implements Bridge {
     void this.#wire.run(() => pushing.run());
   }
 
-  /** S10. It also covers the collections that have left the scope. */
+  /** Runs a comparison (S10), which also covers the collections that have left the scope. */
   async #compare(): Promise<Comparison> {
     const { turns } = this.#site;
     const comparison = new Comparison(this.prefix);

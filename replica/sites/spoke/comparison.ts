@@ -20,7 +20,7 @@ const placeAfter = (list: readonly Digested[], id: string): number =>
 
 export class Comparison {
   readonly #prefix: Prefix;
-  /** S13. By collection and in the order of their ids, the documents in `__incoming`. */
+  /** By collection and in the order of their ids, the documents in `__incoming`. */
   readonly #stored = new Map<string, readonly Digested[]>();
   readonly #unexplained: ComparedRange[] = [];
 
@@ -28,7 +28,10 @@ export class Comparison {
     this.#prefix = prefix;
   }
 
-  /** S13. From now on, the pages that earlier connections stored count as in place, so they need not travel again. */
+  /**
+   * Reads the pages that earlier connections stored. The comparison treats them as installed, so they need not travel
+   * again.
+   */
   *takeStored(): Steps<void> {
     const all = new Map<string, Map<string, string>>();
     for (let page = 0, pages = this.#prefix.hub.settings.stored; page < pages; page += 1)

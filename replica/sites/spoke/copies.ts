@@ -1,4 +1,4 @@
-/** S38. The messages in which a spoke returns its copies to a hub that has lost writes. */
+/** The messages in which a spoke returns its copies to a hub that has lost writes. */
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { namedAttachments } from '../../crdt/attachments.ts';
 import { documentExists } from '../../crdt/document.ts';

@@ -1,4 +1,8 @@
-/** S4. Decides which confirmed records leave the backlog. */
+/**
+ * Decides which confirmed records leave the backlog.
+ *
+ * A confirmed record stays for a week, so that it can be sent again to a hub that was restored from a backup.
+ */
 
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { logLimits } from '../../../common/limits/log.ts';
@@ -21,7 +25,7 @@ export function dropsOf(hub: HubRecords, now: number, confirmed: Numbers): Drops
   if (hub.goesBack(confirmed)) return { documents: [], settings: { confirmedAt: [] } };
   const { settled, settings } = hub;
   const former = settings.dropped;
-  // S52
+  // A time from a clock that was ahead is ignored, or the records would stay until it comes.
   const noted = settings.confirmedAt.filter(([time]) => time <= now + logLimits.clockDriftMilliseconds);
   const [lastTime = Number.NEGATIVE_INFINITY, lastCount = former] = noted.at(-1) ?? [];
   const isNoteDue = settled > lastCount && now - lastTime > confirmedMilliseconds / notes;

@@ -16,7 +16,7 @@ import { SpokeBridge, type SpokeSite } from './bridge.ts';
 import { writeCommand } from './commands.ts';
 import { Refreshes } from './refreshes.ts';
 
-/** S15. An acceptance holds only until the next refresh. */
+/** Names the cursor at which an operator accepted a loss, as the acceptance holds only until the next refresh (S15). */
 const nameOf = (cursor: Head | undefined) => `${cursor?.log} ${cursor?.position}`;
 
 const acceptance = { collection: '__hubCommands', id: 'acceptLoss' } as const;
@@ -94,7 +94,7 @@ export class ReplicaHub implements Hub, StateWatcher, LinkWatcher {
     this.#watchPlacing();
   }
 
-  /** S14 */
+  /** Ends the bridges whose state the replica has replaced: the cursor and the backlog went back with it. */
   changed(): void {
     for (const bridge of this.#bridges)
       if (bridge.prefix !== this.#site.state.prefix) bridge.end('the replica of the spoke has loaded its state anew');
@@ -116,7 +116,7 @@ export class ReplicaHub implements Hub, StateWatcher, LinkWatcher {
     return typeof at === 'number' && Math.abs(timers.now() - at) < siteLimits.acceptanceMilliseconds;
   }
 
-  /** S13. Any replica goes on with a large refresh that has stopped: that needs no hub. */
+  /** Continues the installation of a large refresh that has stopped. Any replica can do that without the hub. */
   #watchPlacing(): void {
     const { state, link, timers, logger, numbering } = this.#site;
     if (this.#placing || link.kind !== 'attached' || state.prefix.hub.settings.placing === null) return;

@@ -1,4 +1,4 @@
-/** S19. Gathers the marks of the hub's pages, and says what a refresh must store of them. */
+/** Gathers the chain hashes that the hub's pages bring, and says what a refresh must store of them (S19). */
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Head } from '../../crdt/version.ts';

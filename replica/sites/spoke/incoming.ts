@@ -1,4 +1,4 @@
-/** S11, S13. Gathers the hub's pages until they make a refresh, and appends that. */
+/** Gathers the hub's pages until they make a refresh, and appends that. */
 
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf, type Numbers } from '../../crdt/delta.ts';
@@ -27,7 +27,7 @@ export interface IncomingParts {
   readonly refreshes: Refreshes;
   /** The hash of the scope. */
   readonly scope: string;
-  /** S36. Collections of the scope that stay local. */
+  /** Collections of the scope that stay local. */
   readonly heldBack: ReadonlySet<string>;
   readonly isLossAccepted: () => boolean;
 }
@@ -36,7 +36,7 @@ export interface IncomingParts {
 export interface Compared {
   readonly comparison: Comparison;
   readonly settings: Partial<Settings>;
-  /** S15 */
+  /** The hub's numbers of the origins whose lost writes an operator has accepted (S15). */
   readonly lowered: Numbers;
 }
 
@@ -51,15 +51,18 @@ export class Incoming {
   readonly #owed: Owed;
   /** The hub's numbers of the spoke's origins that differ from those in the log. */
   #confirmed: Map<Origin, number>;
-  /** S37. Those of all pages since the last refresh. Only the first of a connection can be whole. */
+  /**
+   * The cursor's numbers from all pages since the last refresh (S37). Only the first page of a connection can have all
+   * origins.
+   */
   #atCursor = { isWhole: false, numbers: new Map<string, number>() };
-  /** S19. By question. */
+  /** The hub's answers about tokens, by question (S19). */
   readonly #answers = new Map<string, boolean>();
   #marks = new IncomingMarks();
   /** Undefined unless the last page had an end. */
   #cursor: Head | undefined;
   #differences = 0;
-  /** S62. The next refresh waits until the hub has confirmed the record of the backlog with this count. */
+  /** The next refresh waits until the hub has confirmed the record of the backlog with this count. */
   #awaitedCount = 0;
   compared: Compared | undefined;
   /** S37. Inspects the pages of the next refresh. */
@@ -194,7 +197,7 @@ export class Incoming {
   }
 
   /**
-   * S62. A page may bring the hub's run of a request that has run here too. Replayed on top of it, the backlog would
+   * A page may bring the hub's run of a request that has run here too. Replayed on top of it, the backlog would
    * count that request twice, and its later writes would miss the hub's entries.
    */
   async #awaitSecondRuns(documents: readonly ListedDocument[]): Promise<void> {

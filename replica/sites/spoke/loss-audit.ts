@@ -1,6 +1,7 @@
 /**
- * S37. Finds what a hub that went back would bring back. A lost removal leaves no dot for S15 to miss. But the hub then
- * has an entry that is older than the spoke's cursor, and that the spoke lacks.
+ * Finds the removed data that a rolled-back hub would bring back (S37). A lost removal leaves no dot, so the check for
+ * lost writes (S15) cannot notice it. But the hub then has an entry that is older than the spoke's cursor, and that the
+ * spoke lacks.
  */
 
 import { linkStatusLimits } from '../../../common/limits/linked-sites.ts';
@@ -34,7 +35,7 @@ export interface Doubt {
 export class LossAudit {
   /** The hub's word on further writes, as far as looked up. It pauses the link, but has the hub remove nothing. */
   readonly #told = new Map<Origin, StoredNumbers>();
-  /** S38. The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
+  /** The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
   readonly copies: Map<string, DocumentName> | undefined;
   /** The documents with copies that the spoke lacks. A copy has its source's dot, whether it is new or was removed. */
   readonly doubtful = new Map<string, DocumentName & { readonly fields: readonly string[] }>();
@@ -70,7 +71,7 @@ export class LossAudit {
     return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke. They are in ${names.join(', ')}${more}`;
   }
 
-  /** S13. The pages that earlier connections have stored do not come again. */
+  /** Inspects the pages that earlier connections have stored, which the hub does not send again. */
   *inspectStored(): Steps<void> {
     for (let page = 0; page < this.#prefix.hub.settings.stored; page += 1)
       yield* this.inspect(storedPage(this.#prefix, page).documents);

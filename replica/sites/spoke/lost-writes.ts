@@ -1,4 +1,4 @@
-/** S15. Finds the writes that a spoke has received, and that a hub which went back lacks. */
+/** Finds the writes that a spoke has received, and that its hub has lost in a rollback (S15). */
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Numbers } from '../../crdt/delta.ts';
 import type { Origin } from '../../crdt/version.ts';

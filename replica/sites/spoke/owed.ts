@@ -1,4 +1,7 @@
-/** S11. Asks the hub for the documents that a refresh must list, as far as no page had them. */
+/**
+ * A refresh must list every document of each write that it confirms, so that a refused write is reverted (S12). Asks
+ * the hub for those that no page has brought.
+ */
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import type { Origin } from '../../crdt/version.ts';

@@ -1,4 +1,4 @@
-/** S6. Sends the records of the backlog that the hub lacks, in their order. */
+/** Sends the records of the backlog that the hub lacks, in their order. */
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Delta, Numbers } from '../../crdt/delta.ts';
 import type { Steps, Turns } from '../../environment/turns.ts';
@@ -96,7 +96,10 @@ export class Pushing {
     return { deltas, records, refused };
   }
 
-  /** S7. A hub that went back must refuse it again: later increments were made as if it had never been. */
+  /**
+   * Whether the hub has refused this write before (S7). After a rollback it must refuse it again, because later
+   * increments were made without it.
+   */
   #wasRefused(delta: Delta): boolean {
     const { hub, documents } = this.#parts;
     const isConfirmed = delta.number <= hub.number('confirmed', delta.origin);

@@ -1,4 +1,4 @@
-/** S12, S13. Appends refreshes to a spoke's log, each after the one before it. */
+/** S12. Appends refreshes to a spoke's log, each after the one before it. */
 import { LogUnavailableError, MalformedBytesError, TransactionConflictError } from '../../../common/errors.ts';
 import type { Delta, Numbers, WireOperation } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
@@ -33,7 +33,7 @@ export interface Change {
 /** For the readers of the log, who tell a removal by its operation. */
 const removal: readonly WireOperation[] = [{ kind: 'remove', path: [], floors: [] }];
 
-/** S13. A page in `__incoming`. @throws {MalformedBytesError} */
+/** A page in `__incoming`. @throws {MalformedBytesError} */
 export function storedPage({ documents }: Prefix, number: number): Message<'page'> {
   const { collection, id } = incomingKey(number);
   const text = recordIn(documents.peek(collection, id));
@@ -98,7 +98,7 @@ export class Refreshes {
     this.#revision = revision;
   }
 
-  /** S13. Keeps documents as the next page in `__incoming`. */
+  /** Keeps documents as the next page in `__incoming`. */
   store(documents: readonly ListedDocument[]): Promise<void> {
     const { stored } = this.#prefix.hub.settings;
     const page = encodeMessage({
@@ -113,7 +113,7 @@ export class Refreshes {
     return this.append({ documents: [{ ...incomingKey(stored), listed }], settings: { stored: stored + 1 } });
   }
 
-  /** S13. By origin, the highest number in the stored pages. */
+  /** By origin, the highest number in the stored pages. */
   *storedNumbers(): Steps<Numbers> {
     const highest = new Map<Origin, number>();
     for (let page = 0; page < this.#prefix.hub.settings.stored; page += 1) {
@@ -123,13 +123,13 @@ export class Refreshes {
     return highest;
   }
 
-  /** S13. The last page goes first, so the rest stays valid if the connection ends. */
+  /** Deletes the stored pages. The last goes first, so the rest stays valid if the connection ends. */
   async dropStored(): Promise<void> {
     for (let stored = this.#prefix.hub.settings.stored - 1; stored >= 0; stored -= 1)
       await this.append({ documents: [{ ...incomingKey(stored), listed: 'REMOVED' }], settings: { stored } });
   }
 
-  /** S13. Puts the pages of a large refresh in place, if there is one. */
+  /** Installs the stored pages of a large refresh, if there is one. */
   async place(): Promise<void> {
     const { hub } = this.#prefix;
     for (let { placing } = hub.settings; placing; { placing } = hub.settings) {

@@ -1,4 +1,4 @@
-/** S37. Whether a hub's node has an entry or an amount that was gone at the spoke's cursor. */
+/** Whether a node from the hub has an entry or an amount that was already removed at the spoke's cursor (S37). */
 
 import type { Cell, Counter } from '../../crdt/counter.ts';
 import type { DotName } from '../../crdt/delta.ts';

@@ -1,9 +1,11 @@
 /**
- * The former values of the fields that access rules read, at rest. They outlast a restart and recent history, because
- * few writes change such fields.
- * Q42. The history of a collection is an index. An entry stands for a write that created or removed a document, or
- *      changed one of the fields. Its key has the position, and these fields as they were. The history has each such
- *      write after the position of its first entry.
+ * Stores the earlier values of the fields that access rules read, so that the replica can tell who could see a document
+ * at an old token. Few writes change such fields, so this reaches further back than recent history, and survives a
+ * restart.
+ *
+ * The history of a collection is an index. An entry stands for a write that created or removed a document, or changed
+ * one of the fields. Its key has the position, and these fields as they were. The history has each such write after the
+ * position of its first entry.
  */
 
 import { isUndecodable } from '../../../common/errors.ts';
@@ -156,7 +158,10 @@ export class FieldHistories {
     };
   }
 
-  /** X24. The former fields of erased documents become unknown, as fields are that were too large. */
+  /**
+   * Replaces the previous fields of erased documents by the marker for unknown, which fields that were too large have
+   * too.
+   */
   *forget(isErased: IsErased): Steps<void> {
     for (const [collection, index] of [...this.#byCollection]) {
       let last: IndexEntry | undefined;
@@ -218,7 +223,7 @@ function trim(entries: StoredIndex['entries']): void {
 
 const positionIn = (key: Key): Position => (Array.isArray(key) ? Number(key[0]) : 0);
 
-/** R1, R2. A rule may judge an unsettled document otherwise after any write. */
+/** Whether a write may change what a rule says. For an unsettled document, any write may (R1, R2). */
 function differ(before: DocumentState | undefined, after: DocumentState | undefined, fields: readonly string[]) {
   if (!documentExists(before) || !documentExists(after)) return documentExists(before) !== documentExists(after);
   if (isUnsettled(before) || isUnsettled(after)) return true;

@@ -17,7 +17,7 @@ export class IndexDraft implements Records {
   readonly records = new Map<number, IndexRecord | undefined>();
   /** What becomes of each index that changes. */
   readonly indexes = new Map<StoredIndex, StoredIndex>();
-  /** Q85. The changes of deferred indexes, of which it has no copies. */
+  /** The changes of deferred indexes, which the draft does not copy. */
   readonly deferred: (readonly [StoredIndex, EntryChanges])[] = [];
   /** Collections of which documents are removed. */
   readonly shrunk = new Set<string>();
@@ -56,7 +56,7 @@ export class IndexDraft implements Records {
     return copy;
   }
 
-  /** Q80. Gives its pages their pending changes. */
+  /** Applies the pending changes of the copied indexes to their pages. */
   *settle(): Steps<void> {
     for (const copy of this.indexes.values()) {
       if (!this.isFailed) yield* copy.settle();

@@ -1,6 +1,6 @@
 /**
- * The records of a prefix's indexes. Those that changed since the table was last written are in memory, and a bounded
- * number of those that were read lately; all others are at rest in the table, as documents are (P85).
+ * The records of a prefix's indexes. Those that changed since the last checkpoint are in memory, and so is a bounded
+ * cache. All others are read from the table, as documents are.
  */
 import { decodeIndexRecord, encodeIndexRecord, type IndexRecord, isBlock, isPage } from '../../codec/index-codec.ts';
 import { bytesOfPage } from '../../query/indexes/index-pages.ts';
@@ -59,8 +59,8 @@ export class IndexRecords implements Records {
   }
 
   /**
-   * Q85. Does one step of a pass through an index, and encodes the leaves that it has left behind. Their entries then
-   * die young, which is far cheaper for the garbage collector, and take nobody's place among the recent pages.
+   * Does one step of a pass through an index, and encodes the leaves that the pass has finished. Their entries then die
+   * young, which is far cheaper for the garbage collector, and they push no other page out of the cache.
    */
   pass(step: () => void): void {
     const passing = new Set<number>();

@@ -21,7 +21,10 @@ export interface IndexStoreOptions {
 const pageBytes = 12 * 1024;
 /** About the memory of a pending change with its key. */
 const pendingBytes = 128;
-/** Q85. A run is sorted in one step: some milliseconds. Each deferred index has the memory for one. */
+/**
+ * The size of a sorted run, which is sorted in one step of some milliseconds. Each deferred index has the memory for
+ * one.
+ */
 const mostRunBytes = 1024 * 1024;
 const runsInMemory = 32;
 
@@ -34,7 +37,7 @@ export class IndexStore {
   readonly #free: number[] = [];
   readonly #byNumber = new Map<number, StoredIndex>();
   readonly #damaged: IndexedPath[] = [];
-  /** Q80. The indexes that got changes since they were last settled here, and about the number of these. */
+  /** The indexes with changes that are not in their pages yet, and the approximate number of these changes. */
   readonly #unsettled = new Set<StoredIndex>();
   #pendingCount = 0;
   #nextNumber = 1;
@@ -120,7 +123,9 @@ export class IndexStore {
     }
   }
 
-  /** Q80. Gives the pages of all indexes their pending changes. Those that come between its steps may stay pending. */
+  /**
+   * Applies the pending changes of all indexes to their pages. Changes that arrive between its steps may stay pending.
+   */
   *settle(): Steps<void> {
     this.#pendingCount = 0;
     for (const index of [...this.#unsettled]) {
@@ -143,7 +148,7 @@ export class IndexStore {
     return this.#options.recentBytes / pendingBytes;
   }
 
-  /** Q85. */
+  /** Collects the changes of an index in sorted runs, so that one later merge writes each page once. */
   defer(index: StoredIndex): void {
     if (index.isDeferred || index.isDamaged) return;
     this.#version = undefined;
@@ -159,7 +164,7 @@ export class IndexStore {
     }
   }
 
-  /** X23. Takes deleted keys out of all pages. */
+  /** Takes deleted keys out of all pages. */
   *purge(): Steps<void> {
     for (const index of [...this.#byNumber.values()]) {
       const isInUse = () => this.#byNumber.get(index.number) === index;

@@ -1,4 +1,4 @@
-/** Q69. Finds the long texts that a change of a text index needs, and splits them in the turns before. */
+/** Finds the long texts that a change of a text index needs, and splits them in the turns before. */
 import { queryLimits } from '../../../common/limits/queries.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';

@@ -1,9 +1,9 @@
 /**
- * The indexes of a prefix: in each collection that on `_id`, and those that definitions ask for; and
- * one of all documents by their attachments. They are at rest in the prefix's table, as of the same position
- * as its documents.
- * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole,
- *      nor while it is deferred (Q85).
+ * The indexes of a prefix: in each collection the one on `_id` and those that definitions ask for, and one of all
+ * documents by their attachments. They are stored in the prefix's table, as of the same position as its documents.
+ *
+ * An index that the table lacks, or that is damaged, is built in short turns. No query gets it before it is complete,
+ * nor while a burst of inserts defers its changes.
  */
 import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { IndexProgress } from '../../codec/index-codec.ts';
@@ -62,13 +62,13 @@ export class PrefixIndexes {
   readonly #byCollection = new Map<string, OfCollection>();
   /** Collections with an index that is not whole. */
   readonly #unfinished = new Set<string>();
-  /** Q86. Those of them whose indexes wait for the end of a burst. */
+  /** The collections whose index updates wait for the end of a burst of inserts. */
   readonly #waiting = new Set<string>();
   /** Collections of which somebody has asked for an index that could be deferred. */
   readonly #asked = new Set<string>();
-  /** Q101. The unfinished indexes that somebody needs, in the order in which they are built. */
+  /** The unfinished indexes that somebody needs, in the order in which they are built. */
   readonly #urgent = new Set<StoredIndex>();
-  /** Q69. Splits the long texts of the documents that `build` takes next. */
+  /** Splits the long texts of the documents that `build` takes next. */
   #splitting: Steps<void> | undefined;
 
   constructor(table: DocumentTable, options: IndexOptions) {
@@ -180,7 +180,10 @@ export class PrefixIndexes {
     return true;
   }
 
-  /** Q85. The indexes of a collection, but that on `_id`, are not whole until `resume`, and `build` after it. */
+  /**
+   * Defers the updates of a collection's indexes, except that on `_id`. They are incomplete until `resume` and then
+   * `build` have run.
+   */
   defer(collection: string): void {
     for (const index of this.#byCollection.get(collection)?.values() ?? []) {
       if (!isDeferrable(index)) continue;
@@ -215,7 +218,7 @@ export class PrefixIndexes {
     return collection === undefined ? this.#unfinished.size > 0 : this.#unfinished.has(collection);
   }
 
-  /** Q101. Has an index built before the others, even during a burst. @returns whether it is being built */
+  /** Has an index built before the others, even during a burst. @returns whether it is being built */
   hurry(collection: string, path: Path): boolean {
     if (this.get(collection, path) !== undefined || !this.#unfinished.has(collection)) return false;
     const index = this.#byCollection.get(collection)?.get(textOfName(path));

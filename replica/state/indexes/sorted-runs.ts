@@ -1,6 +1,7 @@
 /**
- * Q85. Sorts any number of changes of an index in bounded memory. They are gathered as bytes; each full buffer is
- *      sorted and goes to rest as a run of blocks; a merge reads each block once, and frees it.
+ * Sorts any number of changes of an index in bounded memory. They are gathered as bytes. Each full buffer is sorted,
+ * and stored as a run of blocks. A merge reads each block once, and frees it.
+ *
  * Source: external merge sort with a tree of losers, Knuth, The Art of Computer Programming, volume 3, section 5.4.1.
  * The tree knows what its strings share: Ng and Kakehi, Merging string sequences by longest common prefixes (2008).
  */

@@ -35,7 +35,7 @@ export interface NewIndex {
   readonly progress: IndexProgress | undefined;
 }
 
-/** Q85. The changes that are kept from the pages of an index, and the steps that give them to these. */
+/** The changes of a deferred index, and the steps that merge them into its pages. */
 interface Deferral {
   readonly runs: SortedRuns;
   readonly steps: Steps<void>;
@@ -126,7 +126,10 @@ export class StoredIndex implements Pages, Blocks {
     if (!this.#deferral?.runs.add(change)) this.entries.pend(change);
   }
 
-  /** Q85. Keeps changes from the pages until they are merged. Meanwhile it has no header, so no start loads it. */
+  /**
+   * Collects changes outside the pages until they are merged. Meanwhile the index has no stored header, so no start
+   * loads it.
+   */
   defer(runBytes: number): void {
     if (this.#deferral) return;
     const runs = new SortedRuns(this, runBytes);
@@ -175,7 +178,7 @@ export class StoredIndex implements Pages, Blocks {
     this.entries.abandon();
   }
 
-  /** Q80. Gives the pages their pending changes. Afterwards, `isDamaged` says whether it has to be begun again. */
+  /** Applies the pending changes to the pages. Afterwards, `isDamaged` says whether the index must be rebuilt. */
   *settle(): Steps<void> {
     try {
       yield* this.entries.settle();

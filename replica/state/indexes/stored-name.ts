@@ -1,5 +1,5 @@
 /**
- * D16. The name under which a table stores an index has a hash of the implied values in its keys. A replica with other
+ * The name under which a table stores an index has a hash of the implied values in its keys. A replica with other
  * defaults, or of a release without them, does not know that name, and builds the index again.
  */
 import { sha256Hex } from '../../../common/sha256.ts';

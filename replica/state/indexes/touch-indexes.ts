@@ -1,9 +1,11 @@
 /**
- * The documents of collections in the order in which the log touched them last. `changes` continues at any place.
- * L50. The order is by the position of the last touch, then by id. A removed document keeps the place of its removal.
- *      All replicas at the same position have the same order.
- * L54. The order is an index at rest. The first request for changes begins it, and writes keep it from then on.
- * L60. It is built in steps, in the order of ids. A write meanwhile changes it only if it has come that far.
+ * Indexes the documents of a collection by their last write (touch), so that `changes` can continue at any place.
+ *
+ * The order is by that write's log position, and then by id. A removed document keeps the position of its removal. All
+ * replicas at the same position have the same order.
+ *
+ * The index is stored. The first request for changes begins to build it, in steps and in the order of ids. A write
+ * during the build updates the index only if the build has passed its document.
  */
 import type { Position } from '../../crdt/version.ts';
 import type { Key } from '../../query/filters/key-set.ts';

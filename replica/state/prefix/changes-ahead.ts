@@ -10,15 +10,15 @@ import type { IndexDraft } from '../indexes/index-draft.ts';
 /** A document that a transaction changes. */
 export interface ChangedRecord extends DocumentRecord {
   readonly before: DocumentState | undefined;
-  /** P28. The position of its removal, if it is a removed document afterwards. */
+  /** The position of its removal, if it is a removed document afterwards. */
   readonly removedAt: Position | undefined;
   /** See retainedBytes. */
   readonly bytes: number;
-  /** S17. Whether the document left the scope of this spoke. */
+  /** Whether the document left the scope of this spoke. */
   readonly hasLeft?: boolean;
-  /** H6. Whether the transaction erases the document, which may have been removed before. */
+  /** Whether the transaction erases the document, which may have been removed before. */
   readonly isErased?: boolean;
-  /** X3. Whether the write does not count, because it had not seen the document's erasure. */
+  /** Whether the write is skipped, because it had not seen the document's erasure (X3). */
   readonly isLate?: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The idempotency keys of a log up to a position, each with the transaction that counts for it: M26. They are kept as
- * bytes, in blocks that fill up one after the other. docs/internals/protocol.md, P87 and P88.
+ * The idempotency keys of a log up to a position, each with the transaction that took effect for it (M26). They are
+ * kept as bytes, in blocks that fill up one after the other. Blocks expire by the times in the log, so all replicas
+ * forget the same keys (P88).
  */
 import { invariant } from '../../../common/invariant.ts';
 import { transactionLimits } from '../../../common/limits/transactions.ts';
@@ -64,14 +65,14 @@ export class IdempotencyKeys {
   }
 
   /**
-   * W30. A time in milliseconds that is not after that of any block which gets a key from now on. While keys keep
-   * coming, no clock has a say in it.
+   * The stamp for a client's first attempt: a time in milliseconds that is not after that of any block which gets a key
+   * from now on. While keys keep coming, it depends on no clock.
    */
   stampAt(nowMilliseconds: number): number {
     return Math.max(millisecondsOf(this.#blocks.at(-1)?.time ?? 0), nowMilliseconds - stampLeadMilliseconds);
   }
 
-  /** W30. Whether no key is forgotten that was added after a stamp was taken. */
+  /** Whether every key that was added after this stamp was taken is still known. */
   reachBackTo(stamp: number): boolean {
     const [oldest, newest] = [this.#blocks[0], this.#blocks.at(-1)];
     if (this.#first === 0 || oldest === undefined || newest === undefined) return true;

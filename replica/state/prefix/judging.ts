@@ -39,7 +39,10 @@ export class EarlierInEntry {
     return this.hasErasures && isLateWrite(this, name, writer);
   }
 
-  /** C1. Whether a condition fails. C5. If a document is ahead of the position, the ruling is in the snapshot. */
+  /**
+   * Whether a condition fails (C1). If a loaded document is newer than the position, the snapshot has the outcome
+   * instead (C5).
+   */
   *fails(
     { conditions = [], operations }: Pick<Delta, 'conditions' | 'operations'>,
     writer: Writer,
@@ -61,7 +64,10 @@ export class EarlierInEntry {
     return false;
   }
 
-  /** X3. A tombstone that is ahead may have replaced an older tombstone, which had dropped writes. */
+  /**
+   * Whether the loaded chunk of a document, or of its tombstone, is newer than the position. A newer tombstone may have
+   * replaced an older one, which had dropped writes (X3).
+   */
   #isAhead(name: DocumentName, position: Position, contained: Contained): boolean {
     if (contained.covers(name.collection, name.id, position)) return true;
     const id = this.hasErasures && tombstoneId(name);

@@ -48,7 +48,7 @@ export class Overlay implements States {
   #deleted = 0;
   readonly #isVoid: (delta: Delta) => boolean;
 
-  /** @param isVoid M26. Whether another transaction with the same key counts */
+  /** @param isVoid whether another transaction with the same idempotency key takes effect instead (M26) */
   constructor(base: States, ancestry: Ancestry, isVoid: (delta: Delta) => boolean = () => false) {
     this.#base = base;
     this.#ancestry = ancestry;

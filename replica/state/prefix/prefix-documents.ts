@@ -1,7 +1,7 @@
 /**
- * The documents of a prefix, and their indexes. Those that changed since the table was last written are in memory, and
- * a bounded number of those that were read lately; all others are at rest in the table.
- * P85. A document that is given to the table stays in memory until the table shows it.
+ * The documents of a prefix, and their indexes. Those that changed since the last checkpoint are in memory, and so is a
+ * bounded cache. All others are read from the table synchronously. A changed document stays in memory until the table
+ * shows it, even if the disk keeps refusing the write.
  */
 
 import { memoryLimits } from '../../../common/limits/memory.ts';
@@ -42,7 +42,7 @@ export interface DocumentsOptions {
 
 /** All that a table keeps of a document. */
 export interface KeptRecord extends DocumentRecord {
-  /** P28. The removal, if the document was removed. */
+  /** The removal, if the document was removed. */
   readonly removed: RemovedDocument | undefined;
 }
 
@@ -105,7 +105,7 @@ export class PrefixDocuments implements States {
     if (bytes === undefined) return undefined;
     const parts = this.#partReader(collection, selection);
     if (parts?.fails(bytes)) {
-      // Q95. A page tests many documents for each that it shows, and so will the next one.
+      // Caches the rejected candidate's fields: a search box tests the same documents again at its next keystroke.
       const tested = selection.isWhole && this.#recent.hasRoom ? parts.document(id) : undefined;
       if (tested) this.#recent.fill(collection, id, tested.state, parts.fields);
       return undefined;
@@ -124,8 +124,8 @@ export class PrefixDocuments implements States {
   }
 
   /**
-   * Q71. A scan drives no document out of memory, and keeps only the matches that its caller wants whole: live queries
-   * with the same matches then hold each of them once.
+   * Scans a range of ids. It pushes no document out of the cache, and caches only the matches that its caller wants
+   * complete, so that live queries with the same matches share them.
    * @throws as `state` does
    */
   range(range: IdRange, selection: Selection): MatchesInRange {

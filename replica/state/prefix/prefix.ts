@@ -192,7 +192,7 @@ export class Prefix implements Touched {
     return { places, last };
   }
 
-  /** L50. The position of a document's last touch; if no state is left, the position of its removal. */
+  /** The log position of a document's last write, or of its removal if no state is left. */
   touchOf(collection: string, id: string): Position | undefined {
     const state = this.documents.peek(collection, id);
     return state ? touchPosition(state, this.#head.log) : this.documents.removal(collection, id)?.position;
@@ -276,7 +276,7 @@ export class Prefix implements Touched {
     const isLate = inEntry.isLate(touched, writer);
     let state: DocumentState | undefined;
     if (!operations) state = spoke?.backlog?.state ?? withVoid(before, this.#head.log, position, writer);
-    // X9. Only refreshes change what a spoke shares.
+    // At a spoke, an erasure leaves shared documents to the hub's refreshes (X9).
     else if (isErased) state = new HubRecords(inEntry).settings.shared.includes(collection) ? before : undefined;
     else if (spoke?.replacing?.has(collection)) state = spoke.replacing.stateOf(index, before);
     else if (isLate) state = before;
@@ -333,11 +333,14 @@ export class Prefix implements Touched {
   ): Position | undefined {
     if (!isVoid && before !== undefined) return position;
     const former = earlier ? earlier.removedAt : this.documents.removal(collection, id)?.position;
-    // X5. A device may know only of the removal.
+    // An erasure keeps the position of an earlier removal, as a device's token may include only that (X5).
     return isVoid || erases || former === undefined ? former : position;
   }
 
-  /** M26. @param earlier the keys in the entry before the transaction; takes its key */
+  /**
+   * Whether an earlier transaction has the same idempotency key (M26).
+   * @param earlier the keys of the preceding transactions in the entry; this one's key is added
+   */
   #isKeyTaken({ idempotency }: Delta, earlier: Set<string>): boolean {
     if (idempotency === undefined) return false;
     if (earlier.has(idempotency.key) || this.idempotencyKeys.has(idempotency)) return true;
@@ -355,7 +358,7 @@ export class Prefix implements Touched {
     return this.#skipped.some((one) => one.origin === origin && number > one.after && number <= one.upTo);
   }
 
-  /** P41. After this transaction, the log counts as having everything that its context names. */
+  /** Skips the numbers that an overdue transaction's context names and the log lacks (P41). */
   #raise({ origin: own, context: { numberBefore, others } }: Delta): Missing {
     if (others.size === 0 && numberBefore <= (this.origins.get(own) ?? 0)) return nothingMissing;
     let missing: [Origin, number][] | undefined;

@@ -10,7 +10,7 @@ type Fields = readonly string[];
 /** A state, or that there is none. */
 interface KnownState {
   readonly state: DocumentState | undefined;
-  /** Q95. The fields of a partial document; undefined for a whole one. */
+  /** The fields of a partial document; undefined for a whole one. */
   readonly part: Fields | undefined;
 }
 

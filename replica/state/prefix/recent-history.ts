@@ -1,8 +1,8 @@
 /**
  * The log's recent history in memory: which document was touched at which position, and its state before. With it, a
  * reader that resumes with a token gets only the changes since.
- * L38. If a collection was not touched since a token, the age of the token does not matter.
- * L39. The history has at most so many records and bytes. The oldest go first, and tokens from before them get the
+ * If a collection was not touched since a token, the age of the token does not matter.
+ * The history has at most so many records and bytes. The oldest go first, and tokens from before them get the
  * whole result.
  */
 
@@ -26,7 +26,7 @@ interface Collection {
   /** By position, rising. */
   readonly formers: Queue<Former>;
   lastTouched: Position;
-  /** X24. Nobody gets the former states up to this position. */
+  /** The previous states up to this position are withheld, because some belong to erased documents. */
   forgotten: Position;
   /** Undefined until somebody asks for single documents. */
   byId: Map<string, Former[]> | undefined;
@@ -132,7 +132,10 @@ export class RecentHistory {
     return Math.max(Math.min(this.#complete, touched?.lastTouched ?? this.#begun), touched?.forgotten ?? 0);
   }
 
-  /** X24. The history of each collection begins after its last state of an erased document, up to a position. */
+  /**
+   * Cuts the history of each collection, so that it begins after its last state of an erased document, up to a
+   * position.
+   */
   *forget(isErased: IsErased, upTo: Position): Steps<void> {
     for (const [collection, touched] of [...this.#collections])
       for (const { position, id, state } of touched.formers.slice(0).toReversed()) {

@@ -1,6 +1,6 @@
 /**
- * D44. The late removals (D43) that a replica has applied and not completed. The notes are records of its prefix, so
- * each checkpoint and snapshot that has a removal has its note too. docs/internals/migrations.md
+ * The late removals (D43) that a replica has applied and not completed. The notes are records of its prefix, so
+ * each checkpoint and snapshot that has a removal has its note too.
  */
 import { isUndecodable } from '../../../common/errors.ts';
 import { migrationLimits } from '../../../common/limits/migrations.ts';
@@ -36,9 +36,15 @@ interface Note {
   readonly collection: string;
   readonly id?: string;
   readonly removal?: NotedRemoval;
-  /** D49. These wait for a removal of their values, so their note is never due. */
+  /**
+   * New values in fields whose previous value has moved. They matter only once they are removed, so they never make the
+   * note due.
+   */
   readonly replacements?: readonly Replacement[];
-  /** D50. These wait for a later write of their client, so their note is never due. */
+  /**
+   * Members that were moved within their own write. They matter only to a later write of their client, so they never
+   * make the note due.
+   */
   readonly arrivals?: readonly Arrival[];
   /** The time of the newest arrival. */
   readonly time?: Delta['time'];
@@ -49,7 +55,7 @@ interface Note {
 interface NotedRemoval extends Pick<LateRemoval, 'transaction' | 'findings' | 'written' | 'lastWrite'> {
   /** The causal context and the missed operations, encoded and in base64. */
   readonly delta: string;
-  /** H47. The newest member of the removal's lineage. */
+  /** The newest transaction among the removal, its undos and their undos. */
   readonly newest: string;
   readonly isUndone: boolean;
 }
@@ -101,12 +107,12 @@ export class RemovalNotes {
   /** @param records in the order of the delta's documents, without those that a loaded snapshot has ahead */
   apply(delta: Delta, records: readonly ChangedRecord[]): void {
     this.#load();
-    // D49. A removal reads the replacements that it ends, so it is noted first.
+    // A removal reads the replacements that it ends, so it is noted first.
     if (delta.undoes === undefined && delta.author !== completionAuthor) this.#noteAll(delta, records);
     if (this.#notesById.size > 0) for (const record of records) this.#follow(delta, record);
   }
 
-  /** D48. Whether `migrate` has moved a value out of a field, in any document. */
+  /** Whether `migrate` has moved a value out of a field, in any document. */
   isVacated(collection: string, key: string): boolean {
     this.#load();
     return this.#vacated.has(collection, key);
@@ -224,7 +230,7 @@ export class RemovalNotes {
     }
   }
 
-  /** D49. A replacement ends when its value is removed or moved. */
+  /** A replacement ends when its value is removed or moved. */
   #endReplacements(note: Note, state: DocumentState): void {
     const replacements = note.replacements?.filter(({ path }) => hasValue(state, path)) ?? [];
     if (replacements.length === 0) this.#delete(note);
@@ -240,7 +246,7 @@ export class RemovalNotes {
   }
 
   #makeRoom(): void {
-    // D50. Most arrivals never meet a removal, so they go first.
+    // Most notes of moved members are never needed, so they are deleted first.
     for (const note of this.#arrivalNotes) {
       if (this.#bytes <= migrationLimits.allLateRemovalBytes) return;
       this.#delete(note);
@@ -305,7 +311,7 @@ export class RemovalNotes {
         if (recordId === vacatedRecordId) this.#vacated = new VacatedFields(JSON.parse(text));
         else this.#remember(recordId, JSON.parse(text));
       } catch (error) {
-        // P92. The check of the table reports damage, which must not stop the log here.
+        // The background check of the table reports a damaged record, which must not stop the log here.
         if (!isUndecodable(error)) throw error;
       }
     const byAge = [...this.#arrivalNotes].sort((one, other) => (one.time ?? 0) - (other.time ?? 0));

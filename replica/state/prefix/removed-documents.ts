@@ -1,7 +1,7 @@
 /**
- * The removed documents, and the positions of their removals. Merging does not need them; a client that was away for a
- * while gets them. P28. They are kept for logLimits.removedMilliseconds, at rest like documents. The newest time in the
- * log is the clock, so every replica keeps the same ones.
+ * The removed documents, and the positions of their removals. Merging does not need them: they tell a client that was
+ * away what to delete. They are stored like documents, for logLimits.removedMilliseconds. The newest time in the log is
+ * the clock, so every replica keeps the same ones.
  */
 import { logLimits } from '../../../common/limits/log.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';

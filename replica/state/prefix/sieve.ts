@@ -1,6 +1,6 @@
 /**
- * Q93. A sieve tests a filter on the bytes of a record, and makes no document. Its verdict is that of the filter on the
- *      decoded document, or it has none. docs/internals/query-plans.md, section "Stored bytes".
+ * A sieve tests a filter on the bytes of a stored record, because decoding would take most of a scan's time. It gives
+ * the answer that the filter would give on the decoded document, or no answer, and the record is then decoded.
  */
 import type { PartialDecoder } from '../../codec/partial-decoder.ts';
 import { memberAt } from '../../crdt/document.ts';
@@ -37,7 +37,7 @@ export function compileSieve(filter: Filter, part: Part): Sieve {
         return verdict === undefined ? undefined : !verdict;
       };
     }
-    // Q70. A decoder finds only settled documents.
+    // The partial decoder accepts only settled documents, for which these wrappers equal their inner filter.
     case 'certain':
     case 'complete':
       return compileSieve(filter.filter, part);
@@ -74,7 +74,7 @@ function compileCondition(condition: Condition, { keys, implied: all }: Part): S
   // A decoder takes half a surrogate pair in a key for another character.
   if (field < 0 || !isStored(path) || !keys.every(isWellFormed)) return undecided;
   const implied = impliedAt(all, [key]);
-  // A renamed field depends on several keys, and a set on its presence (D19).
+  // A renamed field depends on several keys, and a set on its presence.
   if (implied.some((one) => one.aliases.length > 0 || hasSet(one))) return undecided;
   const [impliedField] = implied;
   const holds = compileValueTest(condition, path);

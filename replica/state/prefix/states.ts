@@ -1,7 +1,8 @@
 /**
  * What the prefix and the overlays above it offer to readers.
- * Q4. A scan reads a collection range by range. Each range is read in one turn, through all layers: the table's records
- *     are tested on their bytes, and each layer then puts its own documents of that range in their place.
+ *
+ * A scan reads a collection range by range. Each range is read in one turn, through all layers: the table's records are
+ * tested on their bytes, and each layer then puts its own documents of that range in their place.
  */
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Selection } from '../../query/filters/selection.ts';

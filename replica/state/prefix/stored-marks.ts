@@ -88,7 +88,7 @@ export class StoredMarks {
     return this.#newest - this.#countOf(log, position) > logLimits.storedMarks;
   }
 
-  /** S19. The marks of the last positions up to the head, oldest first. */
+  /** The shortened chain hashes of the last positions up to the head, oldest first, for a spoke (S19). */
   last(positions: number): Uint32Array {
     const marks = new Uint32Array(positions);
     const first = this.#newest - positions + 1;
@@ -148,7 +148,7 @@ export class StoredMarks {
       const text = recordIn(this.#documents.peek(collection, `${number}`));
       return typeof text === 'string' ? Buffer.from(text, 'base64') : undefined;
     } catch (error) {
-      // P92. The check of the table reports damage, which must not stop the log here.
+      // The background check of the table reports a damaged record, which must not stop the log here.
       if (!isUndecodable(error)) throw error;
       return undefined;
     }

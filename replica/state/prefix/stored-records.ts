@@ -84,7 +84,7 @@ export class PartReader {
     this.#sieve = filter && compileSieve(filter, part);
   }
 
-  /** Q93. Whether the bytes show that the document does not match. Bytes that do not decode show nothing. */
+  /** Whether the bytes show that the document does not match. Bytes that do not decode show nothing. */
   fails(bytes: Uint8Array): boolean {
     try {
       this.#isFound = this.#decoder.find(bytes);
@@ -98,7 +98,7 @@ export class PartReader {
   }
 
   /**
-   * Q70. The partial document of the record that `fails` has just got; undefined if it must be decoded whole.
+   * The partial document of the record that `fails` has just got; undefined if it must be decoded whole.
    * @throws {MalformedBytesError}
    */
   document(id: string): StoredDocument | undefined {

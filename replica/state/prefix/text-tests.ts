@@ -1,5 +1,5 @@
 /**
- * Q93. Compares stored strings with the text of a condition, byte by byte. These tests judge only ASCII, in which a
+ * Compares stored strings with the text of a condition, byte by byte. These tests judge only ASCII, in which a
  * byte is a character: any other string may be damaged, which only decoding it shows.
  */
 import type { BytesTest } from '../../codec/skipping-reader.ts';

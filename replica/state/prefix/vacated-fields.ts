@@ -1,6 +1,6 @@
 /**
- * D48. The fields from which `migrate` has moved values. A replica without the function learns them from its log.
- * docs/internals/migrations.md
+ * The vacated fields: those out of which `migrate` has moved a value, in any document. A document's own entries do not
+ * always reveal a move. A replica without the function learns these fields from its log.
  */
 import { migrationLimits } from '../../../common/limits/migrations.ts';
 import { type Delta, type DocumentOperations, keyOf } from '../../crdt/delta.ts';

@@ -1,6 +1,6 @@
 /**
  * Takes requests to forget, and does this replica's part of them. Each step may be repeated, and only the last step
- * notes that a request is done. docs/internals/forgetting.md.
+ * notes that a request is done.
  */
 
 import { StoreUnavailableError } from '../../../common/errors.ts';
@@ -54,7 +54,7 @@ export class Forgetter implements Forgetting {
   readonly #site: Rounds;
   /** Stands in for tables that note no request. */
   readonly #forgotten = new WeakMap<Prefix, number>();
-  /** X32. The log that this replica follows, and since when. */
+  /** The log that this replica follows, and since when. */
   #following = { log: '', since: 0 };
   readonly #followed = new Set<string>();
   #rounds = 0;
@@ -68,7 +68,8 @@ export class Forgetter implements Forgetting {
   async request(): Promise<number> {
     const { state } = this.#options;
     if (!this.#isAttached) throw new StoreUnavailableError(cutOff);
-    // X29. The padding ends a node of the stream. A value that stays the same might not be written.
+    // Redis frees a trimmed entry only with its whole node of the stream, so the padding makes this entry end its node.
+    // It has the position, because an unchanged value might not be written.
     const padding = `${state.prefix.head.position}`.padEnd(forgettingLimits.paddingBytes);
     const token = await this.#write('requests', { padding });
     if (decodeToken(token, 'token').journaled.size > 0) throw new StoreUnavailableError(cutOff);
@@ -128,7 +129,7 @@ export class Forgetter implements Forgetting {
     return !this.#options.snapshotWriter || this.#options.peers.hasListened(logLimits.listeningHeartbeats);
   }
 
-  /** X33. Leaves out the replicas that count as retired. `since` is 0 until a replica is noted as missing. */
+  /** Leaves out the replicas that count as retired. `since` is 0 until a replica is noted as missing. */
   #away(): readonly { readonly name: string; readonly forgotten: number; readonly since: number }[] {
     const { state, origin, peers, snapshotWriter, timers } = this.#options;
     const running = peers.heartbeats.map((peer) => peer.origin);
@@ -202,7 +203,8 @@ export class Forgetter implements Forgetting {
     if (!snapshotWriter || request === 0 || !isDue()) return;
     if (this.#following.log !== log) this.#following = { log, since: timers.now() };
     await this.#awaitPeers(this.#site, prefix, positionOfRequest(prefix));
-    // X32. Only the log is new, and a replica that is away may need its beginning (X31).
+    // After a healing, the round is repeated only because the log is new. A replica that is away may need the beginning
+    // of that log to rejoin.
     const isRepeated = done.request >= request;
     if (isRepeated && this.#away().length > 0 && ageOf(this.#following.since, timers) < newLogKeepMilliseconds)
       throw new GivenUp('the log was healed, and is kept for up to a day for replicas that are away');
@@ -217,7 +219,7 @@ export class Forgetter implements Forgetting {
     if (snapshotProblem && state.prefix === prefix && isDue()) throw new GivenUp(snapshotProblem);
   }
 
-  /** X26. Entries are dropped only once the running replicas have applied them. */
+  /** Entries are dropped only once the running replicas have applied them. */
   async #awaitPeers(rounds: Rounds, prefix: Prefix, position: Position): Promise<void> {
     const hasReached = ({ head, mayHeal }: Heartbeat) =>
       !mayHeal && head?.log === prefix.head.log && head.position >= position;

@@ -1,4 +1,4 @@
-/** X30. Names the replicas that have belonged to the site, and do not run now. */
+/** Names the replicas that have belonged to the site, and do not run now. */
 
 import type { Origin } from '../../crdt/version.ts';
 import { restorerName } from '../../forgetting.ts';
@@ -23,7 +23,7 @@ export class Roster {
   #count = 0;
 
   heard({ origin, head, forgotten = 0 }: Heartbeat): void {
-    // A process that starts may still change its origin (P9).
+    // A process that starts may still change its origin.
     if (head === undefined) return;
     const last = this.#count++;
     const { first = last } = this.#heard.get(origin) ?? {};

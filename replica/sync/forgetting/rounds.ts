@@ -1,4 +1,4 @@
-/** X21. Does one round of some work at a time, and rests after it, so that requests coalesce. */
+/** Does one round of some work at a time, and rests after it, so that requests coalesce. */
 
 import { TidelineError } from '../../../common/errors.ts';
 import { forgettingLimits } from '../../../common/limits/erasure.ts';

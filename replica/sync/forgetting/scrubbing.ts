@@ -1,4 +1,7 @@
-/** X22. Scrubs the events of a prefix once for each request, whether its snapshot or its file needs that first. */
+/**
+ * Takes erased values out of a prefix's events and history, once for each request to forget: before its next snapshot
+ * or the rewrite of its file, whichever comes first.
+ */
 import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Steps, Turns } from '../../environment/turns.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';

@@ -1,8 +1,7 @@
 /**
  * Healing. If the site's log was lost or rolled back, a replica begins a new log with its own state, and appends what
  * only the current log has. The healer may die, pause or lose its lease at any step: nobody reads what it wrote before
- * the last step, and that step does nothing if the stored data changed meanwhile. docs/internals/protocol.md, P43, P46
- * and P47.
+ * the last step, and that step does nothing if the stored data changed meanwhile (P47).
  */
 import { BucketUnavailableError, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
@@ -39,7 +38,7 @@ export interface HealParts {
   readonly logger: Logger;
   readonly leaseMilliseconds: number;
   readonly chunkKeepMilliseconds: number;
-  /** N10. Takes the new log's first generation. */
+  /** The bucket for the new log's first snapshot, if the site has one. */
   readonly bucket?: Bucket | undefined;
   /** While the bucket is away, Redis takes a generation of up to this size. Without it, the healer throws. */
   readonly redisBytes?: number;

@@ -1,6 +1,6 @@
 /**
- * C11. Another history decides conditional transactions anew. One that was void stays so, because its client was
- * refused, or another has taken its place. One that counted may be void now, and is reported.
+ * Another history decides conditional transactions anew (C11). One that was void stays so, because its client was
+ * refused, or another has taken its place. One that took effect may be void now, and is reported as lost.
  */
 import type { Delta } from '../../crdt/delta.ts';
 import { documentExists, stampsInNode } from '../../crdt/document.ts';

@@ -1,4 +1,4 @@
-/** Decides, purely, what to do if the log does not continue at our position. docs/internals/protocol.md, P44, P45. */
+/** Decides what a replica does if the log does not continue at its head (P44). Pure. */
 
 import type { Head, Origin } from '../../crdt/version.ts';
 import { isAncestor } from '../../history/closed-logs.ts';

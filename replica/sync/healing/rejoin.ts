@@ -2,7 +2,7 @@
  * Brings a running replica back to its log if the log does not continue at its head: the log was trimmed past it,
  * rolled back, or replaced. The same is done if the next entry does not decode, but there is a snapshot past it.
  * Meanwhile the replica follows and appends nothing, and still shows its documents. It loads a state beside its own and
- * swaps them in one turn (P31), or heals the log. docs/internals/protocol.md, P44, P45 and P48.
+ * swaps them in one turn, or heals the log (P44, P48).
  */
 
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
@@ -29,10 +29,10 @@ export interface RejoinOptions
   extends Omit<HealParts, 'snapshots' | 'bucket' | 'redisBytes'>,
     Omit<LoadParts, 'snapshots'> {
   readonly snapshots: HealParts['snapshots'] | undefined;
-  /** N10. Where the first generation of a new log goes; undefined for Redis. */
+  /** Where the first generation of a new log goes; undefined for Redis. */
   readonly bucketToHeal?: () => HealParts['bucket'];
   readonly heartbeatMilliseconds: number;
-  /** P95. The most documents that a swap lists as changes. */
+  /** The most documents that a swap lists as changes. */
   readonly swappedDocuments: number;
   readonly state: { readonly prefix: Prefix };
   readonly peers: Pick<Peers, 'ownCandidate' | 'healers'>;
@@ -49,7 +49,7 @@ export interface RejoinHost {
   pause(problem: string): void;
   /** The log continues at this replica's head after all. */
   goOn(): void;
-  /** P95. Prepares a swap without a list of the documents that differ. */
+  /** Prepares a swap without a list of the documents that differ. */
   prepareSwap(prefix: Prefix): Steps<void>;
   /**
    * Replaces the prefix, and follows the log again.
@@ -75,7 +75,7 @@ export class Rejoin {
    * again.
    */
   #lacks = false;
-  /** N10. Whether this replica has found its state too large to heal the log without the bucket. */
+  /** Whether this replica has found its state too large to heal the log without the bucket. */
   #exceedsRedis = false;
   /** This replica's heartbeat says it. */
   mayHeal = false;
@@ -94,7 +94,7 @@ export class Rejoin {
    */
   passBlock(): void {
     const { log, reads } = this.#options;
-    // P84. If the site is in a newer format, no snapshot helps: the replica needs another version.
+    // If the site is in a newer format, no snapshot helps: the replica needs another version.
     if (log.format > reads[1]) return;
     this.#start(async () => {
       const manifest = await readManifest(this.#options);
@@ -164,7 +164,8 @@ export class Rejoin {
     }
     const shared = head && ((await this.#sharedBeginning(own, head, manifest)) ?? (await this.#sharedEnd(own, head)));
     const found = head && { head, manifest, shared };
-    // X31. Only the state has the transactions whose entries were forgotten.
+    // An erasure has made this replica drop entries that the log lacks. Only its state still has those transactions, so
+    // it must heal.
     const mustHeal = shared && requestsIn(own) > 0 && !own.kept.lackingFrom(await log.origins());
     const decision = mustHeal ? 'heal' : decideRejoin(own, found);
     this.mayHeal = decision === 'heal';
@@ -208,7 +209,10 @@ export class Rejoin {
     }
   }
 
-  /** P45. @returns false unless it loads instead: the next round loads the log that healing began */
+  /**
+   * Heals the log if it is this replica's turn.
+   * @returns true only if it has loaded the log instead; after a healing, the next round loads the new log
+   */
   async #heal(prefix: Prefix, found: Found | undefined, round: number): Promise<boolean> {
     const { log, snapshots, peers, logger } = this.#options;
     const isTurn = isFurthest(peers.ownCandidate, peers.healers()) || round > heartbeatsToNotice + heartbeatsToHeal;
@@ -219,7 +223,8 @@ export class Rejoin {
     if (outcome === 'too large') this.#exceedsRedis = true;
     if (outcome !== 'outrun') return false;
     logger.warn({}, 'the log was rolled back, and others write to it too often for this replica to begin another');
-    // P47. Busy writers could outrun it for ever, and all their conditional writes would be decided again at the end.
+    // Busy writers could keep a healer from finishing for ever, and all their conditional writes would be decided again
+    // at the end. So it loads their log if it can (P47).
     const mayLoad = found?.head.log === prefix.head.log && prefix.kept.lackingFrom(await log.origins()) !== undefined;
     return mayLoad && this.#loadAndSwap(found.head);
   }

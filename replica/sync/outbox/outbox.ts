@@ -238,7 +238,7 @@ export class Outbox implements LinkWatcher {
     };
     const send = () => format.ensure(seen.log)?.then(encodeAndAppend) ?? encodeAndAppend();
     const entries = await send().catch((error: unknown) => {
-      // P82. The log refused the append because the site's format has changed. Send it again if this version reads it.
+      // The log refused the append because the site's format has changed. Send it again if this version reads it.
       const mayResend = log.format !== siteFormat && log.format <= format.written;
       if (!mayResend || !(error instanceof LogUnavailableError && error.refused)) throw error;
       return send();
@@ -247,8 +247,8 @@ export class Outbox implements LinkWatcher {
   }
 
   /**
-   * P6. The log may be trimmed past `seen` while a large batch is encoded, and so again at each try. A later head of
-   * the same history vouches for it.
+   * The head to state for a batch once it is encoded (P6). The log may be trimmed past `seen` while a large batch is
+   * encoded, and so again at each try. A later head of the same history vouches for it.
    */
   #headAfter(seen: Head): Head {
     const { state } = this.#options;
@@ -283,7 +283,7 @@ export class Outbox implements LinkWatcher {
   /** Journals pending transactions. Refuses the conditional ones, and all if there is no journal. */
   async #keep(): Promise<void> {
     const { journal, state, tableWriter, log, writeObserver } = this.#options;
-    // C2
+    // Only the log can decide a conditional transaction, so it is never journaled (C2).
     this.#unsent.refuse(this.#unavailable({ retry: 'same' }), state, isConditional);
     if (this.#unsent.pendingCount > 0) await tableWriter.flush();
     const pending = [...this.#unsent.pending()].filter(({ transaction }) => !isConditional(transaction));

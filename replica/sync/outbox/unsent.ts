@@ -17,7 +17,10 @@ const ignore = () => {};
 export class Unsent implements OwnWrites {
   readonly #returned: Returned;
   readonly #journaled = new Map<string, Waiting>();
-  /** This process made all of them. C8. Its two origins share one sequence of numbers. */
+  /**
+   * The transactions that are neither logged nor journaled. This process made all of them, and its two origins share
+   * one sequence of numbers.
+   */
   readonly #pending = new Pending();
   /** Those among the pending ones that have conditions. */
   #undecidedCount = 0;
@@ -123,7 +126,7 @@ export class Unsent implements OwnWrites {
   }
 
   /**
-   * P49. Shows each hidden transaction once everything that it saw is here.
+   * Shows each hidden transaction once everything that it saw is here.
    * @param origins last number by origin in the log
    */
   reveal(origins: ReadonlyMap<Origin, number>): readonly StagedTransaction[] {

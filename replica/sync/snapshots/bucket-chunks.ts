@@ -1,4 +1,4 @@
-/** N2. The chunks of a generation in a bucket, in their order: the new ones, and those that it names again. */
+/** The chunks of a snapshot in a bucket, in their order: the new ones, and those that it reuses. */
 import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
@@ -54,7 +54,8 @@ export function* chunksOf(
     yield rowWith(tag, others) ?? { content: { kind: 'keys', tag }, marks: storedMarks.blocksIn(range) };
   }
   for (const records of prefix.removalNotes.chunks(chunkDocuments)) yield { content: { kind: 'other' }, records };
-  // C5. They are as of a position after all documents that a condition can name.
+  // The outcomes of conditions follow all documents that a condition can name, so a loader has each one that it cannot
+  // test (C5).
   const records = [...rulingsBetween(prefix, begin, prefix.head), ...hub];
   yield { content: { kind: 'other' }, records, marks: storedMarks.blocksIn(rest) };
   yield* eventChunks(prefix, others, chunkDocuments);

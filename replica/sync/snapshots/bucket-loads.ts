@@ -1,4 +1,7 @@
-/** N12. Lets a load from the bucket take any time: keeps its generation and its log, and outlasts failed requests. */
+/**
+ * Lets a load from the bucket take any time: keeps its snapshot from being deleted, saves the log meanwhile, and
+ * retries failed requests.
+ */
 import { BucketUnavailableError } from '../../../common/errors.ts';
 import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import { pause, type Timers } from '../../environment/timers.ts';

@@ -1,4 +1,7 @@
-/** N2. Finds the chunks of a generation that the next one can name again. */
+/**
+ * Finds the chunks of a snapshot that the next one can reuse. It reads the log between the two, so any replica can
+ * write the next.
+ */
 import { isUndecodable, LogReplacedError } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { turnLimits } from '../../../common/limits/turns.ts';
@@ -37,7 +40,7 @@ export async function* pagesBetween(log: Pick<Log, 'read'>, from: Head, to: Head
 /**
  * Marks the ranges that a transaction has touched since their labels, and the small ones beside them.
  * @param ranges in their order @param pages the log between the beginnings of the two generations
- * @param backlog S4. The count of the newest record at the second beginning
+ * @param backlog at a spoke, the count of the newest record at the second beginning
  */
 export async function markChanged(
   ranges: readonly Range[],

@@ -1,5 +1,5 @@
 /**
- * P26, P29. The position in the log up to which each document of a generation has all transactions: the label of its
+ * P29. The position in the log up to which each document of a generation has all transactions: the label of its
  * chunk.
  */
 import type { Head, Position } from '../../crdt/version.ts';

@@ -1,4 +1,7 @@
-/** Reads and checks the chunks of a generation, in Redis or in a bucket. P26, P30, N1. */
+/**
+ * Reads and checks the chunks of a snapshot, in Redis or in a bucket. A chunk that does not decode, or is not the
+ * requested one, counts as missing.
+ */
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { LogId } from '../../crdt/version.ts';

@@ -1,4 +1,10 @@
-/** Decides, purely, whether a generation is due. P32, N4 and N9. */
+/**
+ * Decides whether a snapshot is due. Pure.
+ *
+ * In Redis, one is due when the log has outgrown the last, so snapshots cost in proportion to the writes. With a
+ * bucket, one is due at a third of the log's bound: the log spans the previous snapshot, the newest, and the writing of
+ * the next.
+ */
 import { bucketLimits, snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Head } from '../../crdt/version.ts';
 import type { Manifest } from '../../log/snapshots.ts';
@@ -33,7 +39,7 @@ export function isDue(options: DueOptions, { manifest, knownSince, now, head, lo
   if (!generation?.bucket) return head.position > 0;
   if (logBytes > options.bucketLogBytes / stretches) return true;
   const { end, writtenAtMilliseconds } = generation.bucket;
-  // N10. A healer's generation may lack its copy.
+  // A healer uploads the copy of its manifest last, and may have crashed before.
   if (end.position === 0 && !before) return true;
   const age = Math.abs(now - Math.min(writtenAtMilliseconds, knownSince));
   return age >= (head.position > end.position ? options.bucketIntervalMilliseconds : bucketLimits.idleMilliseconds);

@@ -1,6 +1,6 @@
 /**
  * Loads a prefix from the site alone: from the manifest, the chunks of a generation, and the log after its beginning.
- * Entries that a chunk's label covers do not change that chunk's documents. docs/internals/protocol.md, P29 to P31.
+ * Entries that a chunk's label covers do not change that chunk's documents (P29).
  */
 import {
   BucketUnavailableError,
@@ -39,7 +39,7 @@ import { type Buckets, bucketAt, unknownBucketProblem } from './places.ts';
 import { TableLoader } from './table-loader.ts';
 
 export interface GenerationParts extends DocumentsOptions {
-  /** N12. `hasPages` while it has read pages ahead that the site may have trimmed. */
+  /** `hasPages` while it has read pages ahead that the site may have trimmed. */
   readonly log: Pick<Log, 'read' | 'head'> & { readonly hasPages?: boolean };
   readonly logger: Logger;
   readonly turns: Turns;
@@ -85,7 +85,7 @@ export async function loadStored(parts: LoadParts, { log: id }: Head): Promise<L
   if (manifest && manifest.generation.begin.log === id) {
     for (const generation of [manifest.generation, manifest.before]) {
       if (generation === undefined || generation.begin.log !== id) continue;
-      // N4. A move leaves the generation before in a bucket that this replica need not know.
+      // After a move of the snapshots, the previous one may be in a bucket that this replica does not know.
       if (missing && generation.bucket && !bucketAt(parts, generation.bucket.address)) continue;
       const prefix = await loadIfWhole(parts, generation, closedLogs);
       if (prefix) return { prefix, manifest, missing, isReached: true };
@@ -104,7 +104,7 @@ export async function loadStored(parts: LoadParts, { log: id }: Head): Promise<L
   return { prefix, manifest, missing, isReached: true };
 }
 
-/** P20. The manifest; undefined if there is none, or it does not decode. @throws {LogUnavailableError} */
+/** The manifest; undefined if there is none, or it does not decode. @throws {LogUnavailableError} */
 export async function readManifest({
   snapshots,
   logger,
@@ -118,7 +118,7 @@ export async function readManifest({
   }
 }
 
-/** P30. @returns undefined if a chunk is missing or unusable */
+/** @returns undefined if a chunk is missing or unusable */
 async function loadIfWhole(
   parts: LoadParts,
   generation: Generation,
@@ -202,7 +202,7 @@ const sumOf = (counts: ReadonlyMap<string, number>) => [...counts.values()].redu
 
 const newDocuments = (parts: GenerationParts) => new PrefixDocuments(parts.tables.begin(), parts);
 
-/** Q85. A loaded state serves with whole indexes. */
+/** Completes the indexes of a loaded snapshot, before it serves any query. */
 async function finishIndexes(
   parts: GenerationParts,
   prefix: Prefix,
@@ -254,7 +254,7 @@ async function follow(
       entries = await readNext(log, prefix.head)
     ) {
       for (const entry of entries) {
-        // P96. The replica may be serving its former state.
+        // The load pauses between turns, as the replica may still be serving its former state.
         await turns.inBackground(apply(prefix, entry, labels));
         await followed?.();
         advanced?.(() => `reading the log: at position ${prefix.head.position}`);
@@ -276,7 +276,7 @@ export const readTail = (parts: Pick<LoadParts, 'log' | 'turns' | 'progress'>, p
   follow(parts, prefix, undefined);
 
 /**
- * P101. Builds the indexes that a copied table lacks, and brings it up to the log's end.
+ * Builds the indexes that a copied table lacks, and brings it up to the log's end.
  * @throws {LoadInterrupted} @throws {LogUnavailableError}
  */
 export async function completeCopy(parts: GenerationParts, prefix: Prefix): Promise<void> {
@@ -310,7 +310,10 @@ async function checkEnd(log: GenerationParts['log'], at: Head): Promise<void> {
     throw new LogReplacedError(`position ${at.position} has another chain hash`);
 }
 
-/** P24. The position up to which the log may be trimmed. */
+/**
+ * The position up to which the log may be trimmed: the earlier beginning of the two snapshots, as a loader may fall
+ * back to the previous one.
+ */
 export function trimmedUpTo(manifest: Manifest): Position {
   const { generation, before } = manifest;
   const { log, position } = generation.begin;

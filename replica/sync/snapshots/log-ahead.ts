@@ -1,5 +1,5 @@
 /**
- * N12. Reads the log while a generation is loaded, so that the site may trim it meanwhile. The pages wait in the new
+ * Reads the log while a generation is loaded, so that the site may trim it meanwhile. The pages wait in the new
  * table, and leave it before it becomes whole.
  */
 import { isUndecodable, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';

@@ -1,4 +1,7 @@
-/** N4. Where a site's generations are, and where the next one goes. An undefined address stands for Redis. */
+/**
+ * Where a site's snapshots are, and where the next one goes. They move only once all running replicas are configured
+ * with the same other place. An undefined address stands for Redis.
+ */
 import { logLimits } from '../../../common/limits/log.ts';
 import type { Bucket } from '../../log/bucket.ts';
 import type { Generation } from '../../log/snapshots.ts';

@@ -1,4 +1,4 @@
-/** N6. Keeps a lease while a bucket takes longer for one request than the lease lasts. */
+/** Keeps a lease while a bucket takes longer for one request than the lease lasts. */
 import type { Timers } from '../../environment/timers.ts';
 
 /** The reason why a replica abandons work that it will begin again. */

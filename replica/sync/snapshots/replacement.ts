@@ -1,4 +1,4 @@
-/** X28. A generation that replaces all others: it names no earlier chunk, and nothing from before it stays. */
+/** After an erasure, one snapshot replaces all others (X28): it reuses no chunk, and nothing from before it stays. */
 import type { LogId, Position } from '../../crdt/version.ts';
 import type { Bucket } from '../../log/bucket.ts';
 import { logOfKey, logsFolder } from '../../log/bucket-keys.ts';
@@ -12,7 +12,10 @@ export interface Replacement {
   isDue(): boolean;
   /** A closed log whose objects have nothing to forget. */
   readonly spared: LogId | undefined;
-  /** The logs that this replica has stood in. Any other closed log may belong to a site that still runs (N8). */
+  /**
+   * The logs that this process has followed. Any other closed log may belong to a site that still runs, whose snapshots
+   * must stay.
+   */
   readonly followed: ReadonlySet<LogId>;
   beforeTrim(position: Position): Promise<void>;
   /** Runs under the lease, once all else is gone. @param left the folders of other logs, which stay */

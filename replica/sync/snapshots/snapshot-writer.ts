@@ -40,7 +40,7 @@ export interface SnapshotWriterOptions extends PlaceParts, DueOptions {
   readonly logger: Logger;
   /** Its prefix is replaced when the replica loads its state again. */
   readonly state: { readonly prefix: Prefix };
-  /** X22. No generation may bring back what the site has forgotten. */
+  /** Erased values are scrubbed first, so that no snapshot brings back what the site has forgotten. */
   readonly scrubbing?: { isDue(prefix: Prefix): boolean; scrub(prefix: Prefix): Promise<void> };
   readonly bucketGraceMilliseconds: number;
   readonly leaseMilliseconds: number;
@@ -108,7 +108,7 @@ export class SnapshotWriter {
     return { snapshot, snapshotProblem };
   }
 
-  /** N10. The bucket for the first generation of a new log; undefined for Redis. */
+  /** The bucket for the first generation of a new log; undefined for Redis. */
   get bucketToHeal(): Bucket | undefined {
     const place = nextPlace(this.#options, this.generation) ?? this.#options.snapshotBucket;
     return place === 'REDIS' ? undefined : place;
@@ -121,7 +121,7 @@ export class SnapshotWriter {
       this.#bucketProblem = undefined;
     }
     this.#known = manifest;
-    // N11. A generation may have named the damaged chunk of the one before it again.
+    // The newest snapshot may have reused the damaged chunk of the previous one.
     const isInherited = this.#requested === manifest?.before?.name && Boolean(manifest?.generation.bucket?.reusedBytes);
     if (this.#requested !== nameOf(manifest) && !isInherited) this.#requested = undefined;
   }
@@ -240,7 +240,7 @@ export class SnapshotWriter {
     await replacement.done(await whileRenewing(this.#options, renew, deleteReplaced));
   }
 
-  /** P21, P22, P26. */
+  /** Writes a snapshot whose chunks are in Redis, and publishes it. */
   async #writeToRedis(writing: Writing): Promise<void> {
     const { snapshots } = this.#options;
     const { prefix, name } = writing;
@@ -255,12 +255,12 @@ export class SnapshotWriter {
     await this.#name(writing, next, listedBefore);
   }
 
-  /** N1 to N3, N7. */
+  /** Uploads a snapshot, publishes it once the bucket has all of it (N3), and then deletes unused objects (N7). */
   async #writeToBucket(writing: Writing, bucket: Bucket): Promise<void> {
     const { snapshots, timers, bucketGraceMilliseconds: graceMilliseconds } = this.#options;
     const { prefix, name, lease, before, renew } = writing;
     const newest = this.generation;
-    // N11. Nobody knows which chunk of a generation that was reported is damaged.
+    // A report of a broken snapshot does not say which chunk is damaged, so none is reused.
     const base = this.#requested === undefined && before?.bucket?.address === bucket.address ? before : undefined;
     const { manifest, listing } = await whileRenewing(this.#options, renew, async (step) => {
       const listing = await listBucket(bucket);
@@ -276,7 +276,7 @@ export class SnapshotWriter {
       await putCopy(bucket, manifest, order);
       return { manifest, listing };
     });
-    // P21. The list names the generations that Redis still has.
+    // The list has the snapshots whose chunks are still in Redis, which must be deleted.
     const listed = await snapshots.list({ name, chunks: 1 }, lease);
     if (!listed) throw new GivenUp('the lease is over');
     await this.#name(writing, manifest, listed);
@@ -292,7 +292,7 @@ export class SnapshotWriter {
     return { generation, before, closedLogs: prefix.closedLogs };
   }
 
-  /** P20, P21, P24. */
+  /** Publishes a snapshot by storing its manifest, and then trims the log and deletes older snapshots. */
   async #name(writing: Writing, next: Manifest, listedBefore: readonly ListedGeneration[]): Promise<void> {
     const { snapshots, logger } = this.#options;
     const { prefix, lease, renew, replacement } = writing;
@@ -323,7 +323,7 @@ export class SnapshotWriter {
     return async () => {
       if (stepsLeft === 0) {
         await turns.pause('background');
-        // N9. At one chunk in a turn, the writer would never catch up with an import.
+        // At one chunk in a turn, the writer would never catch up with an import.
         const grown = prefix.marks.bytesAfter(begun) / bucketLogBytes;
         stepsLeft = Math.min(bucketLimits.chunksPerTurn, 1 + Math.floor(grown / growthPerStep));
       }
@@ -341,7 +341,7 @@ export class SnapshotWriter {
     if (this.#options.state.prefix !== prefix) throw new GivenUp('the state was loaded anew');
   }
 
-  /** P24. Trims the log. */
+  /** Trims the log. */
   async #trim(manifest: Manifest): Promise<void> {
     const { snapshots, state, logger } = this.#options;
     const { name, begin, bucket } = manifest.generation;
@@ -349,13 +349,13 @@ export class SnapshotWriter {
     this.#untrimmed = undefined;
     if (head.log !== begin.log || this.#known?.generation.name !== name) return;
     const upTo = trimmedUpTo(manifest);
-    // N9. The next stretch of the log would take it past its bound.
+    // Even a new log is trimmed if it would exceed its bound before the next snapshot.
     const isTooLong = (bucket?.logBytes ?? 0) > this.#options.bucketLogBytes / 2;
     if (!(await snapshots.trim(upTo, name, head, isTooLong))) this.#untrimmed = manifest;
     else logger.info({ log: begin.log, position: upTo }, 'the log was trimmed');
   }
 
-  /** P21. Deletes the generations that were listed before this one, except for the last one before it. */
+  /** Deletes the generations that were listed before this one, except for the last one before it. */
   async #deleteAll(listed: readonly ListedGeneration[], { generation, before }: Manifest): Promise<void> {
     for (const one of listed)
       if (one.name !== generation.name && one.name !== before?.name) await this.#options.snapshots.delete(one);

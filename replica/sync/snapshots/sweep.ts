@@ -1,4 +1,10 @@
-/** N7, N8. Deletes the objects of a bucket that no generation needs any more. */
+/**
+ * N7. Deletes the objects of a bucket that no generation needs any more.
+ *
+ * It keeps each snapshot whose manifest was the newest within the grace period, as Redis may fail over to an older one.
+ * Ages are measured by the bucket's clock. The objects of another log go only if that log is closed and has been silent
+ * for long, because a recovered site shares the bucket of its original.
+ */
 import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import type { LogId } from '../../crdt/version.ts';
 import type { Bucket, BucketObject } from '../../log/bucket.ts';
@@ -20,7 +26,7 @@ export interface Sweep {
   /** Made under the lease with which the manifest was named afterwards. */
   readonly listing: Listing;
   readonly manifest: Manifest;
-  /** N12. The generations that replicas are loading. */
+  /** The generations that replicas are loading. */
   readonly loading: readonly GenerationName[];
   readonly graceMilliseconds: number;
   readonly step: () => Promise<void>;

@@ -52,7 +52,8 @@ export class TableLoader implements AsyncDisposable {
     const batch = this.#batch;
     for (const record of records) {
       const { collection, id, state } = record;
-      // C5, O3. A later chunk may have such a record again, so it must be looked up.
+      // A later chunk may have the same event (O3) or outcome of conditions (C5) again, so such a record must be looked
+      // up.
       if (isDerivedCollection(collection) || isRuling(record)) {
         prefix.take(record);
         continue;
@@ -95,7 +96,7 @@ export class TableLoader implements AsyncDisposable {
     this.#batch = emptyBatch();
   }
 
-  /** P85. What a disk does not take stays in memory. */
+  /** Writes a batch to the table. If the disk refuses it, it stays in memory. */
   async #write({ documents, removed }: Batch): Promise<void> {
     const prefix = this.#prefix;
     try {

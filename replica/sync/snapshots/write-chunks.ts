@@ -1,6 +1,6 @@
 /**
  * Writes all documents of a prefix into a generation, chunk by chunk, while the prefix keeps changing. Reads the keys
- * once, in their order. docs/internals/protocol.md, P21, P22, P26 and P27.
+ * once, in their order.
  */
 import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
@@ -21,7 +21,7 @@ export interface ChunkParts {
   readonly generation: GenerationName;
   /** P88. The prefix's idempotency keys at the beginning of the generation. */
   readonly keys: readonly StoredKeyBlock[];
-  /** S23. What the prefix kept about its hub at that time. */
+  /** What a spoke had stored about its link at the beginning of the generation. */
   readonly hub: readonly ChunkRecord[];
   /** The token of the lease `snapshot`. */
   readonly lease: string;
@@ -103,12 +103,13 @@ function* contentsOf(
   for (const range of full) yield { records: [], removed: [], keys: [], marks: storedMarks.blocksIn(range), end };
   for (let from = keyBlocksAtOnce; from < keys.length; from += keyBlocksAtOnce)
     yield { records: [], removed: [], keys: keys.slice(from, from + keyBlocksAtOnce), end };
-  // C5. They are as of a position after all documents that a condition can name.
+  // The outcomes of conditions follow all documents that a condition can name, so a loader has each one that it cannot
+  // test (C5).
   const rulings = rulingsBetween(prefix, begin, prefix.head);
   if (rulings.length > 0) yield { records: rulings, removed: [], keys: [], end };
   if (hub.length > 0) yield { records: hub, removed: [], keys: [], end };
   for (const records of prefix.removalNotes.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
-  // O3. They come last.
+  // The events come last, so they include all that a loader cannot derive (O3).
   for (const records of events.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
 }
 

@@ -1,4 +1,4 @@
-/** Writes a generation into a bucket, while the prefix keeps changing. N1 to N3. */
+/** Writes a generation into a bucket, while the prefix keeps changing. N3. */
 import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Head } from '../../crdt/version.ts';

@@ -49,7 +49,7 @@ export interface StartHost {
  * @throws {UnknownFormatError} another version wrote the checkpoint
  */
 export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix | undefined> {
-  // P92. Beside a site, a damaged state can always be replaced: look for damage before anybody reads it.
+  // A replica with Redis can replace a damaged checkpoint by the snapshot, so it looks for damage before anybody reads.
   const prefix = await loadKept(parts, parts.log.storage === 'EMBEDDED');
   if (!prefix) return undefined;
   const { log, timers, journaled, signal } = parts;
@@ -131,7 +131,7 @@ export async function prefixOfTable(
   return prefix;
 }
 
-/** P92. Decodes all documents. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */
+/** Decodes all documents. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */
 function* decodeDocuments(documents: PrefixDocuments): Steps<void> {
   for (const collection of documents.collections())
     for (const _ of inRanges(collection, (range) => documents.range(range, everything))) yield;

@@ -1,4 +1,4 @@
-/** P101. Starts from the table of a peer or of a backup, which spares decoding documents and building indexes. */
+/** Starts from the table of a peer or of a backup, which spares decoding documents and building indexes. */
 import { LogReplacedError, SeedUnusableError } from '../../../common/errors.ts';
 import type { Head } from '../../crdt/version.ts';
 import { checkSeen } from '../../log/following.ts';
@@ -28,7 +28,7 @@ export async function startFromSeed(
     logger.info({ position: copy.head.position }, 'the replica starts from the copy of SEED_FROM');
     return { prefix, manifest, missing: undefined, isReached: true };
   } catch (err) {
-    // P103. The site has all that the copy has, so no failure of a copy needs to end the start.
+    // The site has all that the copy has, so no failure of a copy needs to end the start.
     if (!signal.aborted) logger.warn({ err }, 'SEED_FROM gave no usable copy: the state is loaded from the site');
     host.waitsFor("loading the site's state");
     return undefined;

@@ -106,7 +106,8 @@ async function whyNoNewLog(options: StartOptions, hasListened: boolean): Promise
   if (options.peers.anyKnowsLog)
     return 'Redis holds no log, and a running replica knows one: it is not this one that may make another';
   if (!hasListened) return 'Redis holds no log yet: listening a moment for running replicas of this site';
-  // N3. After the loss of Redis and all disks, an orchestrator starts empty replicas before an operator arrives.
+  // After the loss of Redis and all disks, an orchestrator starts empty replicas before an operator arrives. They must
+  // not begin an empty site while the bucket has one (N3).
   for (const bucket of [options.snapshotBucket, options.formerSnapshotBucket]) {
     try {
       for await (const _ of bucket?.list(copiesFolder) ?? [])
@@ -158,7 +159,7 @@ async function retried<Result>(options: StartOptions, attempt: () => Promise<Res
 }
 
 /**
- * The journaled transactions that the log lacks, oldest first, with contexts that are cut for the log (P42).
+ * The journaled transactions that the log lacks, oldest first, with their contexts translated for this log.
  * @throws {MalformedBytesError} a journaled transaction does not decode
  */
 export async function unsentOf(

@@ -1,4 +1,4 @@
-/** L88. Passes a call to the replica that has its tunnel, over pub/sub. So tunnels need no sticky sessions. */
+/** Passes a call to the replica that has its tunnel, over pub/sub. So tunnels need no sticky sessions. */
 import * as z from 'zod';
 import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import type { OpenPresenceChannel, PresenceChannel } from '../../../replica/gossip/presence-channel.ts';

@@ -1,6 +1,6 @@
 /**
- * L87. One tunnel. It is the client of a WebSocket in memory, so the order, the tokens, the presence and the limits of
- *      sockets all apply. It keeps each message until its own client confirms it.
+ * One tunnel. It is the client of a WebSocket in memory, so the order, the tokens, the presence and the limits of
+ * sockets all apply. It keeps each message until its own client confirms it.
  */
 import type { WebSocket } from 'ws';
 import { socketLimits } from '../../../common/limits/sockets.ts';
@@ -89,7 +89,7 @@ export class Tunnel {
   #keep(message: string): void {
     this.#unconfirmed.push(message);
     this.#unconfirmedCharacters += message.length;
-    // L33. The session then merges its events.
+    // The paused socket makes the session merge its events, as for any slow client (L33).
     if (this.#isFull) this.#socket.pause();
     this.#buffer.written();
     this.#wake();
@@ -135,7 +135,7 @@ export class Tunnel {
 
   #look(): void {
     if (this.#options.elapsed() - this.#calledAt > tunnelLimits.abandonedMilliseconds) this.end();
-    // L44. A paused socket sees no pings.
+    // A paused socket sees no pings, so it sends a pong unasked to stay alive.
     else if (this.#socket.isPaused) this.#socket.pong();
   }
 }

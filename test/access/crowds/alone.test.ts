@@ -147,7 +147,7 @@ const seeds = Array.from({ length: scaled(20) }, (_, n) => seed + n);
 const slowBesideFast = [41, 123];
 
 it.each([...seeds, ...slowBesideFast])(
-  'A33, A36: among others, each reader gets exactly the events that they get alone (seed %i)',
+  'among others, each reader gets exactly the events that they get alone (seed %i)',
   async (one) => {
     const scenario = scenarioOf(one);
 
@@ -158,7 +158,7 @@ it.each([...seeds, ...slowBesideFast])(
   },
 );
 
-it.each(seeds)('A49, A50, A51, A52: the same holds for the members of a topic (seed %i)', async (one) => {
+it.each(seeds)('the same holds for the members of a topic (seed %i)', async (one) => {
   const scenario = scenarioOf(one, true);
 
   const together = await play(calm, scenario);
@@ -166,9 +166,6 @@ it.each(seeds)('A49, A50, A51, A52: the same holds for the members of a topic (s
   for (const reader of [0, 1, 2, 3, 4]) expect(together[reader]).toEqual((await play(calm, scenario, reader))[reader]);
 });
 
-it.each(seeds)(
-  'L75, A36: all readers end with their own rows, if writes overtake executions (seed %i)',
-  async (one) => {
-    for (const isTeam of [false, true]) await play(rushed, scenarioOf(one, isTeam));
-  },
-);
+it.each(seeds)('all readers end with their own rows, if writes overtake executions (seed %i)', async (one) => {
+  for (const isTeam of [false, true]) await play(rushed, scenarioOf(one, isTeam));
+});

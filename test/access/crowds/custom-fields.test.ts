@@ -1,4 +1,4 @@
-/** A36. Which custom fields serve several members with one result. */
+/** Which custom fields serve several members with one result. */
 import { expect, it } from 'vitest';
 import { anonymous } from '../../../access/principal.ts';
 import { rightsByRules } from '../../../access/rules.ts';
@@ -77,15 +77,15 @@ it.each([
   ['beside a shared field', 'common code: ticket'],
   ['of an interface, below a shared field', 'pass { code }'],
   ['that is shared, but reads the principal', 'code: mine'],
-])('A36: a custom field %s runs for each token', async (_, selection) => {
+])('a custom field %s runs for each token', async (_, selection) => {
   expect(new Set(await codesOf(selection)).size).toBe(4);
 });
 
-it('A36: visitors share only a shared custom field', async () => {
+it('visitors share only a shared custom field', async () => {
   expect(new Set(await codesOf('code: ticket', true)).size).toBe(4);
   expect(new Set((await codesOf('code: common', true)).slice(2)).size).toBe(1);
 });
 
-it('A36: a shared custom field runs once for each event', async () => {
+it('a shared custom field runs once for each event', async () => {
   expect(await codesOf('code: common')).toEqual([1, 1, 2, 2]);
 });

@@ -16,7 +16,7 @@ const batch = 5_000;
 const count = scaled(liveLimits.liveDocuments) + batch;
 const timeout = scaled(240_000);
 
-it('A35: a member gains more documents than a result may have, follows them, and loses them', { timeout }, async () => {
+it('a member gains more documents than a result may have, follows them, and loses them', { timeout }, async () => {
   await using redis = await startRedisWithLog();
   const COLLECTIONS = fileURLToPath(new URL('choirs.ts', import.meta.url));
   const settings = { REDIS_URL: redis.url, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, COLLECTIONS };

@@ -35,7 +35,7 @@ async function foundChoirs(replica: OpenReplica) {
   return await upsert(replica, 'voices', { _id: 'ann', singer: 'ann', choir: 'big' });
 }
 
-it('A35, P95: after the state was replaced, a copy begins again under the grants of that state', async () => {
+it('after the state was replaced, a copy begins again under the grants of that state', async () => {
   const timing = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0, leaseMilliseconds: 500, swappedDocuments: 0 };
   await using redis = await startRedis();
   await using proxy = await startProxy(redis);
@@ -61,7 +61,7 @@ it('A35, P95: after the state was replaced, a copy begins again under the grants
   ]);
 });
 
-it('A35: a slow reader gets the missed edits as one event, and the whole result once they are too many', async () => {
+it('a slow reader gets the missed edits as one event, and the whole result once they are too many', async () => {
   await using folder = await temporaryFolder();
   await using replica = await openEmbedded(folder.path, 'a', definitions.indexes);
   await foundChoirs(replica);

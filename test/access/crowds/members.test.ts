@@ -71,7 +71,7 @@ async function topicSizes() {
 }
 
 it.each([cards, board('title'), 'subscription { live: song(id: "hymn") { token song { notes { totalCount } } } }'])(
-  'A49: colleagues with different grants are one topic, and each gets a token of their own: %s',
+  'colleagues with different grants are one topic, and each gets a token of their own: %s',
   async (query) => {
     const readers = await openAll(query);
     await put('songs', { _id: 'hymn', title: 'Evening' });
@@ -84,7 +84,7 @@ it.each([cards, board('title'), 'subscription { live: song(id: "hymn") { token s
   },
 );
 
-it('A49: a colleague joins without a resolver, an execution or a search for the cards', async () => {
+it('a colleague joins without a resolver, an execution or a search for the cards', async () => {
   await put('songs', ...Array.from({ length: 40 }, (_, n) => ({ _id: `song${n}`, choir: 'big', soloist: 's0' })));
   const [first] = eventsOf(await open('s0'));
   await put('songs', { _id: 'round', title: 'Of another choir' });
@@ -98,7 +98,7 @@ it('A49: a colleague joins without a resolver, an execution or a search for the 
   expect(searchesOf(api) - searches).toBeLessThan(10);
 });
 
-it('A49: a stranger who asks the same sees nothing of the topic', async () => {
+it('a stranger who asks the same sees nothing of the topic', async () => {
   await openAll();
   const stranger = await open('stranger');
   await put('notes', { song: 'hymn' });
@@ -110,7 +110,7 @@ it('A49: a stranger who asks the same sees nothing of the topic', async () => {
 it.each([
   ['a member', 2],
   ['the first reader', 0],
-])('A50, A51, A52: %s leaves with the loss of a membership, and returns with it', async (_, place) => {
+])('%s leaves with the loss of a membership, and returns with it', async (_, place) => {
   const readers = await openAll();
   for (const reader of readers) eventsOf(reader);
   await put('songs', { _id: 'hymn', soloist: 's5' });
@@ -129,7 +129,7 @@ it.each([
   expect(await topicSizes()).toEqual([6]);
 });
 
-it('A50, A52: a masked field parts its owner only while the board shows it', async () => {
+it('a masked field parts its owner only while the board shows it', async () => {
   await put('songs', { _id: 'hymn', soloist: null });
   const readers = await openAll(board('soloist { phone }'));
 
@@ -146,7 +146,7 @@ it('A50, A52: a masked field parts its owner only while the board shows it', asy
 it.each([
   ['at once', 2 ** 30],
   ['late', 1],
-])('A50: only a member of both choirs learns that a song has moved on, if all read %s', async (_, unsentBytes) => {
+])('only a member of both choirs learns that a song has moved on, if all read %s', async (_, unsentBytes) => {
   const readers = [];
   for (const singer of singers) readers.push(await open(singer, cards, { unsentBytes }));
 
@@ -157,7 +157,7 @@ it.each([
   );
 });
 
-it('A49: the topic outlives its first reader, and ends with its last', async () => {
+it('the topic outlives its first reader, and ends with its last', async () => {
   const [first, ...others] = await openAll();
   first?.subscription.leave();
   await put('voices', { _id: 's0', choir: 'none' });
@@ -170,7 +170,7 @@ it('A49: the topic outlives its first reader, and ends with its last', async () 
   expect(api.replica.watches).toHaveProperty('sizes', []);
 });
 
-it('A51: a member whose own query cannot be opened gets the error, and nothing more', async () => {
+it('a member whose own query cannot be opened gets the error, and nothing more', async () => {
   const readers = await openAll();
   const leaving = there(readers[2], 'reader');
   await put('songs', { _id: 'hymn', soloist: null });
@@ -187,7 +187,7 @@ it('A51: a member whose own query cannot be opened gets the error, and nothing m
   expect(await topicSizes()).toEqual([5]);
 });
 
-it('A49: a reader who resumes a list gets its own changes, and then joins the others', async () => {
+it('a reader who resumes a list gets its own changes, and then joins the others', async () => {
   const query = board('title');
   const [first] = eventsOf(await open('s1', query));
   await open('s0', query);
@@ -200,7 +200,7 @@ it('A49: a reader who resumes a list gets its own changes, and then joins the ot
   expect(await topicSizes()).toEqual([4]);
 });
 
-it('A55: a colleague with other grants needs no search for each card, also after a write to other cards', async () => {
+it('a colleague with other grants needs no search for each card, also after a write to other cards', async () => {
   await put('songs', ...singers.map((soloist) => ({ _id: `solo of ${soloist}`, choir: 'big', soloist })));
   await put('voices', ...['s4', 's5'].map((singer) => ({ singer, choir: 'other' })));
   const soloists = board('soloist { name }');
@@ -218,7 +218,7 @@ it('A55: a colleague with other grants needs no search for each card, also after
   expect(await topicSizes()).toEqual([4]);
 });
 
-it('A55: who sees a document is judged anew after a write behind the rule', async () => {
+it('who sees a document is judged anew after a write behind the rule', async () => {
   await put('singers', { _id: 'guest', name: 'guest' });
   await put('songs', { _id: 'hymn', soloist: 'guest' });
   await put('voices', { singer: 's4', choir: 'other' });
@@ -233,7 +233,7 @@ it('A55: who sees a document is judged anew after a write behind the rule', asyn
   expect(names).toEqual([undefined, 'guest', 'guest', undefined]);
 });
 
-it('A36: a colleague who joins after a write to another choir takes the first event without holding its reads again', async () => {
+it('a colleague who joins after a write to another choir takes the first event without holding its reads again', async () => {
   await open('s0');
   await open('s1');
   await put('songs', { _id: 'round', title: 'Canon' });

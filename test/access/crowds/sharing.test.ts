@@ -51,7 +51,7 @@ async function executionsOf(write: () => Promise<unknown>, all: readonly Subscri
 const board = (node: string) => `songs(where: { choirId: { eq: "big" } }) { nodes { ${node} } }`;
 const copy = (name: string, node = '_id') => `${name} { initial inserted { node { ${node} } } removed { _id reason } }`;
 
-it('A33, A36: members with different grants share one execution, despite a mask that they do not select', async () => {
+it('members with different grants share one execution, despite a mask that they do not select', async () => {
   await giveEachOwnGrants();
   const all = await subscribe(board('soloist { name } notes { totalCount }'));
 
@@ -63,7 +63,7 @@ it('A33, A36: members with different grants share one execution, despite a mask 
   expect(executions).toBe(1);
 });
 
-it('A33: a selected mask parts its owner from the others, and only for the events that show it', async () => {
+it('a selected mask parts its owner from the others, and only for the events that show it', async () => {
   const all = await subscribe(board('soloist { phone }'));
 
   const parted = await executionsOf(() => put('songs', { _id: 'hymn', soloist: 's7' }), all);
@@ -75,7 +75,7 @@ it('A33: a selected mask parts its owner from the others, and only for the event
   expect([parted.executions, united.executions]).toEqual([2, 1]);
 });
 
-it('A36: a shared custom field that does not read the principal runs once for all', async () => {
+it('a shared custom field that does not read the principal runs once for all', async () => {
   executed.length = 0;
   const all = await subscribe(board('counted'));
   await put('songs', { _id: 'hymn', title: 'Evening' });
@@ -84,7 +84,7 @@ it('A36: a shared custom field that does not read the principal runs once for al
   expect(executed).toEqual(['hymn', 'hymn']);
 });
 
-it('A30, A32, A35: a new colleague enters all copies with one execution', async () => {
+it('a new colleague enters all copies with one execution', async () => {
   await giveEachOwnGrants();
   const all = await subscribe(copy('singers', 'name phone'));
 
@@ -96,7 +96,7 @@ it('A30, A32, A35: a new colleague enters all copies with one execution', async 
   expect(executions).toBe(1);
 });
 
-it('A32: a colleague comes and goes without a scan, and without a search for each member', async () => {
+it('a colleague comes and goes without a scan, and without a search for each member', async () => {
   await put('voices', ...Array.from({ length: 200 }, (_, n) => ({ singer: `stranger${n}`, choir: 'other' })));
   const all = await subscribe(copy('singers'));
   const [searches, scans] = [searchesOf(api), api.replica.counters.queriesByScan];
@@ -111,7 +111,7 @@ it('A32: a colleague comes and goes without a scan, and without a search for eac
 });
 
 it.each([copy('notes'), 'notes(orderBy: [{ text: ASC }], first: 5) { nodes { _id } }'])(
-  'A34, A35: a new song needs no more searches for thirty members than for one: %s',
+  'a new song needs no more searches for thirty members than for one: %s',
   async (field) => {
     const searchesWith = async (who: string[]) => {
       const all = await subscribe(field, who);
@@ -133,7 +133,7 @@ it.each([copy('notes'), 'notes(orderBy: [{ text: ASC }], first: 5) { nodes { _id
 );
 
 it.each([0, liveLimits.grantDocuments])(
-  'A31: a member with %i further memberships gains and loses documents',
+  'a member with %i further memberships gains and loses documents',
   async (length) => {
     await put('voices', { singer: 's1' }, ...Array.from({ length }, (_, n) => ({ singer: 's0', choir: `gone${n}` })));
     const [own] = await subscribe(copy('notes'));

@@ -157,7 +157,7 @@ it('A40: a webhook with a role does not get the field', async () => {
 it.each([
   ['hides the author whom it named', t.id({ onCreate: t.claim('sub'), ...forBilling }), null],
   ['that named nobody hides no author', t.id(forBilling), 'ann'],
-])('A40, H9: a field %s', async (_, by, subject) => {
+])('A40: a field %s', async (_, by, subject) => {
   const before = await openSite(staffWith({ by }));
   await before.run(upsert('name: "Ada"'), await user('ann'));
   const site = await redeploy(before, staffWith({}));
@@ -193,7 +193,7 @@ it('A40: the field gives no user its attachment', async () => {
   expect((await download(await user('eve'))).status).toBe(404);
 });
 
-it('A41: the records show in no list and no count', async () => {
+it('the records show in no list and no count', async () => {
   const site = await afterRemoval();
 
   expect(await site.run('{ collections(includeEmpty: true) { name } replica { documentCount } }')).toEqual({

@@ -51,7 +51,7 @@ async function subscribeAsUser(site: Site): Promise<() => string> {
   return () => JSON.stringify(events);
 }
 
-it('A41: a new replica hides the field', async () => {
+it('a new replica hides the field', async () => {
   const named = await sharedRedis();
   const first = await openSite(staffWith(withPay), named('first'));
   await first.run(hiring);
@@ -62,7 +62,7 @@ it('A41: a new replica hides the field', async () => {
   expect(await seenByUser(second)).toEqual(employee({ name: 'Ada' }));
 });
 
-it('A41: a site that is restored from a backup hides the field', async () => {
+it('a site that is restored from a backup hides the field', async () => {
   const site = await openSite(staffWith(withPay));
   await site.run(hiring);
   await using folder = await temporaryFolder();
@@ -80,7 +80,7 @@ it('A41: a site that is restored from a backup hides the field', async () => {
   await restored.close();
 });
 
-it('A42: a running replica hides a field that another replica guards, also from open subscriptions', async () => {
+it('a running replica hides a field that another replica guards, also from open subscriptions', async () => {
   const named = await sharedRedis();
   const old = await openSite(staffWith({}), named('old'));
   const events = await subscribeAsUser(old);
@@ -93,7 +93,7 @@ it('A42: a running replica hides a field that another replica guards, also from 
   expect(await seenByUser(old)).toEqual(employee({ name: 'Ada' }));
 });
 
-it('A41: a new spoke hides what its hub once guarded', async () => {
+it('a new spoke hides what its hub once guarded', async () => {
   const before = await openSite(staffWith(withPay));
   await before.run(hiring);
   const hub = await redeploy(before, staffWith({}, { spokes }));
@@ -104,7 +104,7 @@ it('A41: a new spoke hides what its hub once guarded', async () => {
   expect(await seenByUser(spoke)).toEqual(employee({ name: 'Ada' }));
 });
 
-it('A42: a spoke hides a value that arrives in the same refresh as the record of its field', async () => {
+it('a spoke hides a value that arrives in the same refresh as the record of its field', async () => {
   const named = await sharedRedis();
   const hub = await openSite(staffWith({}, { spokes }), named('old'));
   await using link = await startProxy({ port: Number(new URL(hub.url).port) });

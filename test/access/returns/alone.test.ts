@@ -127,7 +127,7 @@ async function play(api: Api, one: number, act: Act): Promise<void> {
 
 const seeds = Array.from({ length: scaled(6) }, (_, n) => seed + n);
 
-it.each(seeds)('V120, V123: a first load and a return bring just the rows that the user lacks (seed %i)', (one) =>
+it.each(seeds)('a first load and a return bring just the rows that the user lacks (seed %i)', (one) =>
   play(calm, one, async (device, asking, random) => {
     const staysOnline = random.chance(0.5);
     if (device.isOpen) await check(asking, device, false);
@@ -139,7 +139,7 @@ it.each(seeds)('V120, V123: a first load and a return bring just the rows that t
   }),
 );
 
-it.each(seeds)('V121: a return from before recent history ends with the right rows (seed %i)', (one) => {
+it.each(seeds)('a return from before recent history ends with the right rows (seed %i)', (one) => {
   limit(logLimits.recentHistory, 'records', 1 + (one % 4));
   return play(calm, one, async (device, asking, random) => {
     await check(asking, device, false);
@@ -147,7 +147,7 @@ it.each(seeds)('V121: a return from before recent history ends with the right ro
   });
 });
 
-it.each(seeds)('V122, V123: so do loads that writes overtake, or that are cut (seed %i)', (one) =>
+it.each(seeds)('so do loads that writes overtake, or that are cut (seed %i)', (one) =>
   play(one % 3 === 0 ? rushed : calm, one, async (device, asking, random) => {
     if (random.chance(0.25)) device.forget();
     else if (random.chance(0.3)) device.close();

@@ -76,7 +76,7 @@ afterEach(async () => {
   await api[Symbol.asyncDispose]();
 });
 
-it('V120: a return with nothing new reads no document', async () => {
+it('a return with nothing new reads no document', async () => {
   const ann = await loaded('ann');
   ann.close();
 
@@ -85,7 +85,7 @@ it('V120: a return with nothing new reads no document', async () => {
   expect(ann.changes).toEqual([]);
 });
 
-it("V120: only the first return reads other teams' writes", async () => {
+it("only the first return reads other teams' writes", async () => {
   const [first, quiet, ann] = [await loaded('di'), await loaded('bob'), await loaded('ann')];
   for (const device of devices) device.close();
   await otherTeamWrites();
@@ -98,7 +98,7 @@ it("V120: only the first return reads other teams' writes", async () => {
   expect(sentTo(ann)).toEqual({ rows: [], patches: ['team 3'] });
 });
 
-it('V121: a device that has missed nothing before recent history gets patches, and another gets rows', async () => {
+it('a device that has missed nothing before recent history gets patches, and another gets rows', async () => {
   const [ann, di] = [await loaded('ann'), await loaded('di')];
   for (const device of devices) device.close();
   limit(logLimits.recentHistory, 'records', 4);
@@ -112,7 +112,7 @@ it('V121: a device that has missed nothing before recent history gets patches, a
   expect(sentTo(di).rows).toHaveLength(40);
 });
 
-it('V124: after far more writes than it has rows, a device compares them, and no write is looked at', async () => {
+it('after far more writes than it has rows, a device compares them, and no write is looked at', async () => {
   await write(joins('ed', 'own'));
   const [small, large] = [await loaded('ed'), await loaded('ann')];
   for (const device of devices) device.close();
@@ -132,7 +132,7 @@ it('V124: after far more writes than it has rows, a device compares them, and no
   expect(sentTo(large).rows).toEqual(['team 3']);
 });
 
-it("V122, V123: a colleague's first load reads only what was written since, and their second workspace", async () => {
+it("a colleague's first load reads only what was written since, and their second workspace", async () => {
   await loaded('ann');
   const [bob, cy] = [deviceOf('bob'), deviceOf('cy')];
 
@@ -145,7 +145,7 @@ it("V122, V123: a colleague's first load reads only what was written since, and 
   expect(cy.rowsOf('issues')['team 3']).toMatchObject({ rank: -1 });
 });
 
-it('V123: a user who loses their rights during a load gets no further run', async () => {
+it('a user who loses their rights during a load gets no further run', async () => {
   limit(syncLimits, 'firstEventBytes', 200);
   await loaded('ann');
   const bob = deviceOf('bob');
@@ -160,7 +160,7 @@ it('V123: a user who loses their rights during a load gets no further run', asyn
   expect([bob.rowsOf('issues'), bob.rowsOf('comments')]).toEqual([{}, {}]);
 });
 
-it('L89: a load that an overloaded server kept waiting beyond the life of its view may be repeated', async () => {
+it('a load that an overloaded server kept waiting beyond the life of its view may be repeated', async () => {
   const { batches } = GuardedReplica.prototype;
   vi.spyOn(GuardedReplica.prototype, 'batches').mockImplementationOnce(function (this: GuardedReplica, query) {
     const view = api.replica.read();
@@ -176,7 +176,7 @@ it('L89: a load that an overloaded server kept waiting beyond the life of its vi
   expect(Object.keys(ann.rowsOf('issues'))).toHaveLength(40);
 });
 
-it('V123: a closed copy has no outlook, so an abandoned load leaves no rows for colleagues', () => {
+it('a closed copy has no outlook, so an abandoned load leaves no rows for colleagues', () => {
   const replica = new GuardedReplica(api.replica, rightsIn(definitions, 'cy'));
   const open = (collection: string) => replica.copy({ collection, filter: undefined }, { edited() {}, ended() {} });
   using _ = open('comments');
@@ -188,7 +188,7 @@ it('V123: a closed copy has no outlook, so an abandoned load leaves no rows for 
   expect(copy.outlook()).toBeUndefined();
 });
 
-it('V122: a load whose runs are dropped goes on with pages, and sends no row twice', async () => {
+it('a load whose runs are dropped goes on with pages, and sends no row twice', async () => {
   limit(syncLimits, 'firstEventBytes', 200);
   limit(loadLimits, 'keptLoadBytes', 60_000);
   const ann = deviceOf('ann');

@@ -31,7 +31,7 @@ async function objectsOf(events: AsyncIterator<{ readonly data?: { readonly sync
   return { scopes: weak(request.variables?.scopes), profile: weak(request.profile), plan: weak(plan) };
 }
 
-it('V225: a live sync holds its plans, but neither its request nor its profile', async () => {
+it('a live sync holds its plans, but neither its request nor its profile', async () => {
   await using folder = await temporaryFolder();
   await using server = await openServer(await embeddedSettings(folder.path));
   await addTeam(server, 'north', 'ann');

@@ -67,7 +67,7 @@ async function openTeam(): Promise<void> {
 
 const patchedIds = ({ changes }: TestDevice) => changes.flatMap(({ patches = [] }) => patches.map(({ _id }) => _id));
 
-it('V225: colleagues hold one plan for each scope, whatever its key', async () => {
+it('colleagues hold one plan for each scope, whatever its key', async () => {
   await openTeam();
   const added = vi.spyOn(SyncSource.prototype, 'add');
 
@@ -77,7 +77,7 @@ it('V225: colleagues hold one plan for each scope, whatever its key', async () =
   expect(new Set(added.mock.calls.map(([scope]) => scope.plan)).size).toBe(2);
 });
 
-it('V225: a value that names a document by its global id is looked up for each user', async () => {
+it('a value that names a document by its global id is looked up for each user', async () => {
   await open('member', false);
   const taken = encodeGlobalId({ view: 'typed', collection: 'issues', id: 'w2 0' });
   await write(joins('ann', 'w1'), joins('bob', 'w2'), put('issues', taken, { workspace: 'w1' }));
@@ -91,7 +91,7 @@ it('V225: a value that names a document by its global id is looked up for each u
   expect(Object.keys(bob.rowsOf('one'))).toEqual(['w2 0']);
 });
 
-it('V226: a team reads a window once, although its devices return at different versions', async () => {
+it('a team reads a window once, although its devices return at different versions', async () => {
   await openTeam();
   const reads = vi.spyOn(ValueWindow.prototype, 'read');
 
@@ -104,7 +104,7 @@ it('V226: a team reads a window once, although its devices return at different v
   expect(reads).toHaveBeenCalledTimes(1);
 });
 
-it('V226, V227: a write that a team watches reads its window once, and then moves one shared head', async () => {
+it('a write that a team watches reads its window once, and then moves one shared head', async () => {
   await openTeam();
   await syncAll();
   const reads = vi.spyOn(ValueWindow.prototype, 'read');
@@ -121,7 +121,7 @@ it('V226, V227: a write that a team watches reads its window once, and then move
   expect(tests.mock.calls.length).toBeLessThanOrEqual(4);
 });
 
-it('V228: a return finds what its user has missed once for all scopes of a collection', async () => {
+it('a return finds what its user has missed once for all scopes of a collection', async () => {
   await openTeam();
   await write(put('issues', 'w1 1', { budget: 100 }), put('issues', 'w1 11', { budget: 100 }));
   const searches = vi.spyOn(MissedChanges.prototype, 'readWith');
@@ -133,7 +133,7 @@ it('V228: a return finds what its user has missed once for all scopes of a colle
   expect(searches).toHaveBeenCalledTimes(1);
 });
 
-it('V229: a return and its small events execute nothing', async () => {
+it('a return and its small events execute nothing', async () => {
   await openTeam();
   await there(devices[0], 'device').sync();
   const executions = vi.spyOn(Runner.prototype, 'execute');
@@ -146,7 +146,7 @@ it('V229: a return and its small events execute nothing', async () => {
   expect(executions).not.toHaveBeenCalled();
 });
 
-it('V229: a variable that the operation does not declare makes the server keep no further frame', async () => {
+it('a variable that the operation does not declare makes the server keep no further frame', async () => {
   await openTeam();
   const colleague = there(devices[0], 'device');
   await colleague.sync();
@@ -200,7 +200,7 @@ async function rowsAlone(user: string, { where, orderBy, first }: Scope): Promis
 
 const seeds = Array.from({ length: scaled(4) }, (_, n) => seed + n);
 
-it.each(seeds)('V226: each device has the rows that its user finds alone (seed %i)', async (one) => {
+it.each(seeds)('each device has the rows that its user finds alone (seed %i)', async (one) => {
   const random = new Random(one);
   await open(there(ruleNames[one % ruleNames.length], 'rule'), true, one % 3 === 0 ? 0 : undefined);
   await write(...users.map((user, n) => joins(user, 'w1', n < 2 ? 'editor' : 'guest')), joins('ann', 'w2'));

@@ -42,7 +42,7 @@ describe('check', () => {
     [{ write: both }, {}, ['wider: topics.score may be written without the mutation vote or boost']],
     [{ update: vote }, { update: both }, [more]],
     [{ update: through(['vote'], role('editor')) }, { update: vote }, [more]],
-  ])('A54: compares the ways of writing in two deploys (%#)', (before, after, expected) => {
+  ])('compares the ways of writing in two deploys (%#)', (before, after, expected) => {
     expect(changesBetween(before, after)).toEqual(expected);
   });
 });
@@ -51,7 +51,7 @@ describe('test-access', () => {
   const documents = 'documents: { topics: { t: { score: 0 } }, votes: { v: { voter: ann } } }';
   const faultsOf = (tests: string) => checkTable(`${documents}\ntests:${tests}`, checkDefinitions(forum())).faults;
 
-  it('A54: judges the lines of a test as writes of its mutation, or else of a generated one', () => {
+  it('judges the lines of a test as writes of its mutation, or else of a generated one', () => {
     const tests = `
   - as: ann
     through: vote

@@ -1,4 +1,4 @@
-/** A54. A rule with `through` holds for the named mutations, and for no other way of writing. */
+/** A rule with `through` holds for the named mutations, and for no other way of writing. */
 import { createContextCache } from '@pothos/core';
 import { describe, expect, it } from 'vitest';
 import {
@@ -41,7 +41,7 @@ const refusal = (mutations: string) => [
 ];
 
 describe('a named mutation', () => {
-  it('A54: creates, updates and removes, also once its operation has a plan', async () => {
+  it('creates, updates and removes, also once its operation has a plan', async () => {
     const site = await openForum();
     for (let round = 0; round < 4; round += 1) {
       expect(await site.asAnn(vote)).toMatchObject({ data: { vote: { score: 1 } } });
@@ -51,7 +51,7 @@ describe('a named mutation', () => {
     }
   });
 
-  it('A54: still needs the enclosed rule', async () => {
+  it('still needs the enclosed rule', async () => {
     const site = await openForum();
     await site.run(vote, await user('bob'));
     const ofOther = await site.asAnn('mutation { unvote(id: "t", voter: "bob") { score } }');
@@ -61,7 +61,7 @@ describe('a named mutation', () => {
     expect(await site.state()).toEqual(stateWith(1, 't-bob'));
   });
 
-  it('A54: keeps its name under an alias, after a pause, and in the second run at the commit', async () => {
+  it('keeps its name under an alias, after a pause, and in the second run at the commit', async () => {
     const site = await openForum();
     const waiting = [await user('bob')];
     const slow = await openForum(async () => {
@@ -77,7 +77,7 @@ describe('a named mutation', () => {
     expect(await slow.state()).toEqual(stateWith(3, 't-ann', 't-bob'));
   });
 
-  it('A54: counts once if its request is repeated', async () => {
+  it('counts once if its request is repeated', async () => {
     const site = await openForum();
     for (let round = 0; round < 2; round += 1)
       expect(await site.asAnn(vote, { idempotencyKey: 'k' })).toMatchObject({ data: { vote: { score: 1 } } });
@@ -104,7 +104,7 @@ describe('another way of writing', () => {
     [`mutation { ${raise} slowVote(id: "t") { score } }`, toScore],
     ['mutation { slowVote(id: "t") { boosted { score } } }', toScore],
     ['mutation { boostLater(id: "t") slowVote(id: "t") { score } }', toScore],
-  ])('A54: is refused, and learns which mutation to use: %s', async (query, mutations) => {
+  ])('is refused, and learns which mutation to use: %s', async (query, mutations) => {
     const site = await openForum();
     await site.run(vote, site.ann);
     const queued = { device: { seed: 's' }, causality: { writtenAt: Date.now() } };
@@ -113,7 +113,7 @@ describe('another way of writing', () => {
     expect(await site.state()).toEqual(stateWith(1, 't-ann'));
   });
 
-  it('A54: is refused in the JSON API and in the push of an adapter', async () => {
+  it('is refused in the JSON API and in the push of an adapter', async () => {
     const site = await openForum();
     const post = async (path: string, body: object) => {
       const headers = { ...site.ann, 'content-type': 'application/json' };
@@ -128,7 +128,7 @@ describe('another way of writing', () => {
     expect(await site.state()).toEqual(stateWith(0));
   });
 
-  it('A54: is refused as an undo, which the admin may still make', async () => {
+  it('is refused as an undo, which the admin may still make', async () => {
     const site = await openForum();
     const { transaction } = Object((await site.asAnn(vote)).extensions?.causality);
     const undo = `mutation { undo(transaction: "${transaction}") { __typename } }`;
@@ -140,7 +140,7 @@ describe('another way of writing', () => {
     expect(await site.state()).toEqual(stateWith(0));
   });
 
-  it('A54: stays open for other fields, for the admin, and for what onRemove does', async () => {
+  it('stays open for other fields, for the admin, and for what onRemove does', async () => {
     const site = await openForum();
     await site.run(vote, site.ann);
     await site.run('mutation { updateTopic(id: "t", set: { title: "Ebb" }) { __typename } }', site.ann);
@@ -151,7 +151,7 @@ describe('another way of writing', () => {
   });
 });
 
-it('A54: through takes a list of rules with their options, and stands beside other rules', async () => {
+it('through takes a list of rules with their options, and stands beside other rules', async () => {
   const notes = collection(
     'Note',
     { text: string(), owner: string() },
@@ -194,7 +194,7 @@ it('A54: through takes a list of rules with their options, and stands beside oth
 it.each([
   ['a narrowed API', { api: { generic: false } }],
   ['server plugins', { plugins: [{ onExecute: () => {} }] }],
-])('A54: through holds with %s, and the caches of Pothos plugins span the operation', async (_, options) => {
+])('through holds with %s, and the caches of Pothos plugins span the operation', async (_, options) => {
   let caches = 0;
   const cacheOf = createContextCache(() => (caches += 1));
   const access = { read: anyone, create: through(['jot'], signedIn) };
@@ -224,7 +224,7 @@ it.each([
 describe('the admin', () => {
   const asBob = { viewAs: { sub: 'bob' }, dryRun: true };
 
-  it('A54: sees in a dry run which rule allows a named mutation, and why it refuses another', async () => {
+  it('sees in a dry run which rule allows a named mutation, and why it refuses another', async () => {
     const site = await openForum();
     const text = 'signed in; through vote or unvote or slowVote';
     const ofScore = async (query: string) =>
@@ -237,7 +237,7 @@ describe('the admin', () => {
     expect(await site.state()).toEqual(stateWith(0));
   });
 
-  it('A54: finds the mutations in the listed rules', async () => {
+  it('finds the mutations in the listed rules', async () => {
     const site = await openForum();
     const listed = await site.run('{ replica { accessRules { collections { rules { name conditions } } } } }');
     expect(Object(listed).replica.accessRules.collections[1].rules).toContainEqual({
@@ -247,7 +247,7 @@ describe('the admin', () => {
   });
 });
 
-it('A54: through names the mutations of typeDefs, with shared and with server resolvers', async () => {
+it('through names the mutations of typeDefs, with shared and with server resolvers', async () => {
   const access = { read: anyone, create: through(['jot', 'mail'], signedIn) };
   const definitions = defineCollections(
     { notes: collection('Note', { text: string() }, { access }) },

@@ -3,7 +3,7 @@ import { adminSecret, bearer } from '../../server/identity/tokens.ts';
 import { openRealHeadOffice, task } from '../../together/sites/shops.ts';
 import { faultsOf, openStage } from './stage.ts';
 
-it('S46: the page of conflicts lists documents with the same number until one is removed', async () => {
+it('the page of conflicts lists documents with the same number until one is removed', async () => {
   await using stage = await openStage();
   await using hub = await openRealHeadOffice();
   await using shop = await hub.openSpoke('east');

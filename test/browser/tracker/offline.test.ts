@@ -215,7 +215,7 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
       await expect.poll(() => bob.getByRole('article').textContent()).toMatch(/Ann .*Before March\./);
     });
     await card(bob, 'Prune the pear tree').getByText('trees').waitFor();
-    // W43. A tunnel may win after a long outage. It would outlive her next cut, and keep her in the room.
+    // A tunnel may win after a long outage. It would outlive her next cut, and keep her in the room.
     await onWebSocket;
   });
 
@@ -445,7 +445,7 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await closeDialog(bob);
   });
 
-  it('W35: is told in both tabs that her storage is full, and loses nothing', async () => {
+  it('is told in both tabs that her storage is full, and loses nothing', async () => {
     await stage.ann.network.cut();
     const { origin } = new URL(ann.url());
     // Chromium remembers for half a minute that there is room, so the quota must be set before a page asks.

@@ -23,7 +23,7 @@ interface Glance {
   readonly ordersAggregate: { readonly groups: readonly { readonly paid: { readonly sum: number | null } }[] };
 }
 
-/** S17. A spoke shows only its scope, and only whole transactions. @returns undefined if it does not answer */
+/** A spoke shows only its scope, and only whole transactions. @returns undefined if it does not answer */
 export async function glanceAt(replica: ReplicaProcess, shop: Shop): Promise<readonly string[] | undefined> {
   const answer = await replica.ask(glanceQuery, { shop }).catch(() => undefined);
   if (answer?.errors.length !== 0) return undefined;

@@ -92,7 +92,7 @@ export async function runSitesChaos({ seed, minutes, print, only }: ChaosOptions
     for (const site of [company.hub, company.west])
       note('the end', await site.healed(site.replicas, patienceMilliseconds));
     note('the last write', await company.synced());
-    // S8. A sale that ran at two sites shows twice until the hub's verdict is back, which a second round proves.
+    // A sale that ran at two sites shows twice until the hub's verdict is back, which a second round proves.
     note('the last verdict', await company.synced());
     problems.push(...(await differences(hub, company)), ...(await audit(hub, trade)), ...(await leaks(company)));
     for (const { shop, replica } of atSpokes)

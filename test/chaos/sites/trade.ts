@@ -91,7 +91,7 @@ export class Trade {
     await this.#working;
   }
 
-  /** @param isKeyed whether a sale is sent until it is answered, and sometimes once more, at either site (S8) */
+  /** @param isKeyed whether a sale is sent until it is answered, and sometimes once more, at either site */
   async #sell(writer: string, shop: Shop, replicas: readonly ReplicaProcess[], isKeyed: boolean, random: Random) {
     const token = await userToken(`clerk-${shop}`);
     const tabs: string[] = [];
@@ -128,7 +128,7 @@ export class Trade {
 
 async function send(sale: Sale, replica: ReplicaProcess, options: AskOptions): Promise<void> {
   const { id, shop, item, pieces, closes } = sale;
-  // S8 lets a spoke count a keyed sale twice for a while, and the till must be exact at all times.
+  // A spoke may count a keyed sale twice for a while, and the till must be exact at all times.
   const paid = options.idempotencyKey === undefined ? pieces : 0;
   const order = { _id: id, shop, item, pieces, paid, note: markOf(shop) };
   const variables = { order, id, shop, item, last: id, pieces, paid, closes: closes ?? id, isClosing: !!closes };

@@ -29,27 +29,24 @@ async function storedBy({ browser }: App & { readonly browser?: TestBrowser }): 
 
 const cases = adapters.flatMap(([name, open]) => ['before', 'after'].map((when) => [name, when, open] as const));
 
-it.each(cases)(
-  'X45: %s keeps nothing of an erased row whose offline edit arrives %s the job',
-  async (_, when, open) => {
-    await using server = await world.openServer(closedSite);
-    const ann = await addMember(server, 'ann');
-    await upsert(server, 'notes', { _id: 'n', project: ann.name, text: 'secret' });
-    await using app = await open(server, ann);
-    await world.settled();
-    expect(await app.shown()).toHaveLength(1);
-    app.setOnline(false);
-    await app.change('n', { text: 'late secret' });
-    await world.settled();
-    expect(await storedBy(app)).toContain('late secret');
+it.each(cases)('%s keeps nothing of an erased row whose offline edit arrives %s the job', async (_, when, open) => {
+  await using server = await world.openServer(closedSite);
+  const ann = await addMember(server, 'ann');
+  await upsert(server, 'notes', { _id: 'n', project: ann.name, text: 'secret' });
+  await using app = await open(server, ann);
+  await world.settled();
+  expect(await app.shown()).toHaveLength(1);
+  app.setOnline(false);
+  await app.change('n', { text: 'late secret' });
+  await world.settled();
+  expect(await storedBy(app)).toContain('late secret');
 
-    await asAdmin(server, 'mutation { erase(collection: "notes", id: "n") { state } }');
-    if (when === 'after') await world.settled();
-    app.setOnline(true);
+  await asAdmin(server, 'mutation { erase(collection: "notes", id: "n") { state } }');
+  if (when === 'after') await world.settled();
+  app.setOnline(true);
 
-    await world.settled();
-    expect(await app.shown()).toEqual([]);
-    expect(app.reports().map(({ code }) => code)).toContain('DOCUMENT_NOT_FOUND');
-    expect(await storedBy(app)).not.toContain('secret');
-  },
-);
+  await world.settled();
+  expect(await app.shown()).toEqual([]);
+  expect(app.reports().map(({ code }) => code)).toContain('DOCUMENT_NOT_FOUND');
+  expect(await storedBy(app)).not.toContain('secret');
+});

@@ -153,7 +153,7 @@ it('RxDB counts a push once whose answer was lost under another filter', async (
   for (const start of ['b', 'a']) expect([await reopen(start), await visits()]).toEqual([[start], 1]);
 });
 
-it('X43: a removed row also leaves the stored filters that are not open', async () => {
+it('a removed row also leaves the stored filters that are not open', async () => {
   for (const start of ['a', undefined]) await shows(start, start ? ['a'] : ['a', 'b']);
   const database = await stored();
   const records = async () => JSON.stringify([await database.getAll('state'), await database.getAll('rows')]);

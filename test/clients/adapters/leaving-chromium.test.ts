@@ -55,7 +55,7 @@ it('sends inserts that waited for the database when the page was reloaded', asyn
     .toEqual({ documents: { nodes: [{ _id: 'x' }, { _id: 'y' }, { _id: 'z' }] } });
 });
 
-it('W35: sends inserts that were made offline and without IndexedDB, after two reloads', async () => {
+it('sends inserts that were made offline and without IndexedDB, after two reloads', async () => {
   await using page = await openTab();
   await page.addInitScript('delete globalThis.indexedDB');
   await page.route('**/push', (route) => route.abort());
@@ -101,7 +101,7 @@ it('shows and sends, in a tab that is open already, the inserts of a page that i
   await expect.poll(() => items(other)).toEqual([]);
 });
 
-it('W37: learns of the writes that a closing tab stores before this tab can take them over', async () => {
+it('learns of the writes that a closing tab stores before this tab can take them over', async () => {
   await using page = await openTab();
   await using other = await openTab();
   for (const tab of [page, other]) await tab.evaluate(() => app.shown());
@@ -116,7 +116,7 @@ it('W37: learns of the writes that a closing tab stores before this tab can take
   expect(await items(page)).toEqual([]);
 });
 
-it('W37: learns of a write that a closing tab has merged', async () => {
+it('learns of a write that a closing tab has merged', async () => {
   await using page = await openTab();
   await using other = await openTab();
   for (const tab of [page, other]) await tab.evaluate(() => app.shown());

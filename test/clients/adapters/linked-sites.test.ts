@@ -37,7 +37,7 @@ async function withNotes() {
 const hit = (id: string) =>
   asAdmin(hub, `mutation { updateNote(id: "${id}", increment: { hits: 10 }) { __typename } }`);
 
-it.each(adapters)('S17: %s syncs with a spoke that is cut off, and follows its scope', async (_, open) => {
+it.each(adapters)('%s syncs with a spoke that is cut off, and follows its scope', async (_, open) => {
   const { member, a, b, c } = await withNotes();
   await using app = await open(spoke, member);
   await world.settled();

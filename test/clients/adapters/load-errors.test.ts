@@ -43,7 +43,7 @@ afterAll(closeWorld);
 
 const stateOf = ({ collection, connection }: Page) => [collection.status, connection.status.get().error?.code];
 
-it('W23: reports a filter that the server refuses', async () => {
+it('reports a filter that the server refuses', async () => {
   const onError = vi.fn();
   const page = new Page(device, { collection: 'notes', where: { eq: 1 }, onError }, ada);
 
@@ -65,7 +65,7 @@ async function memberWith(notes: number): Promise<Member> {
   return member;
 }
 
-it('W22: has the total of a first load while pages are missing', async () => {
+it('has the total of a first load while pages are missing', async () => {
   const member = await memberWith(300);
   const { fetch } = globalThis;
   let release = () => {};
@@ -87,7 +87,7 @@ it('W22: has the total of a first load while pages are missing', async () => {
   await page.close();
 });
 
-it('A35: follows more matches than a live result may have', async () => {
+it('follows more matches than a live result may have', async () => {
   const [onError, member] = [vi.fn(), await memberWith(401)];
   const page = new Page(device, { collection: 'notes', onError }, member);
   await world.settled();
@@ -105,7 +105,7 @@ it('A35: follows more matches than a live result may have', async () => {
 it.each([
   ['BAD_USER_INPUT', { eq: 1 }, 0],
   ['PAYLOAD_TOO_LARGE', undefined, 401],
-])('W23: fails a query that loads on demand with %s', async (code, where, notes) => {
+])('fails a query that loads on demand with %s', async (code, where, notes) => {
   const onError = vi.fn();
   const member = notes > 0 ? await memberWith(notes) : ada;
   const page = new Page(
@@ -122,7 +122,7 @@ it.each([
   await page.close();
 });
 
-it('W28: reports a token that stays expired, on demand and in a room, and goes on with a new one', async () => {
+it('reports a token that stays expired, on demand and in a room, and goes on with a new one', async () => {
   const member = await memberWith(1);
   const account = { token: member.expired };
   const page = new Page(device, { collection: 'notes', syncMode: 'on-demand', onError: () => undefined }, account);
@@ -145,7 +145,7 @@ it('W28: reports a token that stays expired, on demand and in a room, and goes o
   await page.close();
 });
 
-it('W28: reports nothing if a token expires and the app has a new one', async () => {
+it('reports nothing if a token expires and the app has a new one', async () => {
   await using strict = await world.openServer({ ...closedSite, JWT_CLOCK_TOLERANCE: '0' });
   let token = await tokenOf({ sub: 'ada', exp: Math.ceil(Date.now() / 1_000) + 2 });
   const renewed = await tokenOf({ sub: 'ada' });
@@ -164,7 +164,7 @@ it('W28: reports nothing if a token expires and the app has a new one', async ()
   await connection.dispose();
 });
 
-it('W24, W25: sends nothing before Retry-After is over, and reports a long one', async () => {
+it('sends nothing before Retry-After is over, and reports a long one', async () => {
   const fetched = vi.fn(async () => Response.json({ data: {} }));
   fetched.mockResolvedValueOnce(new Response('', { status: 429, headers: { 'retry-after': '30' } }));
   vi.stubGlobal('fetch', fetched);
@@ -184,7 +184,7 @@ it('W24, W25: sends nothing before Retry-After is over, and reports a long one',
   await connection.dispose();
 });
 
-it('W24: does not subscribe again before a real rate limit is over', async () => {
+it('does not subscribe again before a real rate limit is over', async () => {
   await using limited = await world.openServer({ ...closedSite, CLIENT_COST_PER_MINUTE: '100' });
   const url = `${limited.url}/graphql`;
   const connection = new Connection({ url, accessToken: () => ada.token, webSocketImpl: WebSocket });
@@ -204,7 +204,7 @@ it('W24: does not subscribe again before a real rate limit is over', async () =>
   await connection.dispose();
 });
 
-it('W25: reports a first load that gets no answer, and loads once there is one', async () => {
+it('reports a first load that gets no answer, and loads once there is one', async () => {
   device.goOffline();
   const page = new Page(device, { collection: 'notes', onError: () => undefined }, ada);
   await world.pass(11_000);
@@ -216,7 +216,7 @@ it('W25: reports a first load that gets no answer, and loads once there is one',
   await page.close();
 });
 
-it('W26: is connected only while the server answers', async () => {
+it('is connected only while the server answers', async () => {
   const page = new Page(device, { collection: 'notes' }, ada);
   const isConnected = () => page.connection.status.get().isConnected;
   expect(isConnected()).toBe(false);
@@ -236,7 +236,7 @@ it('W26: is connected only while the server answers', async () => {
   await page.close();
 });
 
-it('W27: TanStack Query sends the ids of trusted documents', async () => {
+it('TanStack Query sends the ids of trusted documents', async () => {
   const texts = {
     list: 'subscription { documents(collection: "cars") { nodes { _id } } }',
     add: 'mutation { upsert(collection: "cars", document: { _id: "vw" }) { __typename } }',

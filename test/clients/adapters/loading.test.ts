@@ -42,7 +42,7 @@ async function visit(server: TestServer, offline: string, isShown: (page: Page) 
   return { ...answered, all: answered.http + answered.webSocket };
 }
 
-it('W20: loads each row once, and after a reload only what has changed, at any replica', async () => {
+it('loads each row once, and after a reload only what has changed, at any replica', async () => {
   using fetched = vi.spyOn(globalThis, 'fetch');
   const hasAll = ({ collection }: Page) => collection.size === rows;
   const full = await visit(first, 'reloaded', hasAll);
@@ -63,7 +63,7 @@ it('W20: loads each row once, and after a reload only what has changed, at any r
   expect(new Set(statuses)).toEqual(new Set([200]));
 });
 
-it('W21, W22: shows the first page with its progress, and goes on from it after a cut and a reload', async () => {
+it('shows the first page with its progress, and goes on from it after a cut and a reload', async () => {
   const line = world.openLine(first);
   const device = new Device([line]);
   const cut = new Page(device, { collection: 'notes', offline: 'cut' }, ada);

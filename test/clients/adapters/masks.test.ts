@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(closeWorld);
 
-it.each(adapters)('A19: %s drops a masked field, keeps it on the server, and gets it back', async (_, open) => {
+it.each(adapters)('%s drops a masked field, keeps it on the server, and gets it back', async (_, open) => {
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.ts');
   await writeFile(COLLECTIONS, definitions);

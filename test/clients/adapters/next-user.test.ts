@@ -122,7 +122,7 @@ describe('TanStack DB', () => {
     await page.close();
   });
 
-  it('W39: lists a write that was refused without a token for the user who returns, and for no other', async () => {
+  it('lists a write that was refused without a token for the user who returns, and for no other', async () => {
     const page = new Page(device, { ...quiet, onRefused: () => undefined }, account);
     await page.collection.preload();
     const refusedFor = async ({ token }: Member) => {

@@ -84,7 +84,7 @@ describe.each(adapters)('%s', (_, open) => {
     },
   );
 
-  it.each(['throws', 'hangs'])('W38: sends a write that was made while accessToken %s', async (failure) => {
+  it.each(['throws', 'hangs'])('sends a write that was made while accessToken %s', async (failure) => {
     await using story = await begin<App>(open);
     const { ann, account, app, note } = story;
     await world.settled();

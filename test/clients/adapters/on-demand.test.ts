@@ -135,7 +135,7 @@ it('shows the rows of each query, also after writes of others', async () => {
   await fc.assert(property, { numRuns: scaled(30), examples: [emptyLast], endOnFailure: true });
 }, 1_200_000);
 
-it('Q92: compares texts as TanStack DB does, also if they have a collation', async () => {
+it('compares texts as TanStack DB does, also if they have a collation', async () => {
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.ts');
   const rows = "t.collection('Row', { text: t.string({ collation: 'sv', index: true }) })";

@@ -93,7 +93,7 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     cut.clear();
   }
 
-  it('W6: sends a project, its note and a comment on that in this order', async () => {
+  it('sends a project, its note and a comment on that in this order', async () => {
     await using app = await begin();
     await app.create();
     await returnFor('comments', 'notes');
@@ -114,7 +114,7 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     expect(app.refused).toEqual([]);
   });
 
-  it.each([false, true])('W6: sends an edit before its user leaves the project; reloaded: %s', async (isReloaded) => {
+  it.each([false, true])('sends an edit before its user leaves the project; reloaded: %s', async (isReloaded) => {
     await using app = await begin();
     await app.of('notes').change(app.own, { text: 'edited' });
     await app.of('projects').change(app.own, { members: { [app.own]: false } });
@@ -157,7 +157,7 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     expect(app.refused).toEqual([]);
   });
 
-  it('W7: keeps writes that need one of a collection that is not open, and sends the others', async () => {
+  it('keeps writes that need one of a collection that is not open, and sends the others', async () => {
     await using app = await begin();
     await app.create();
     await app.of('notes').change(app.own, { text: 'passes' });
@@ -193,27 +193,24 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     expect(app.refused).toEqual([]);
   });
 
-  it.each(['a custom check', 'the network'])(
-    'W7: passes a project at which %s fails, and loses nothing',
-    async (cause) => {
-      allowLoggedError('the custom check has a fault');
-      allowAnswer(500, '/api');
-      vi.stubEnv('FAILING_TEXT', 'fails');
-      await using app = await begin();
-      await app.create(cause === 'a custom check' ? 'fails' : '');
-      await app.of('notes').change(app.own, { text: 'passes' });
-      cut.clear();
-      if (cause === 'the network') cut.add('projects');
-      // The project is set aside only after several attempts.
-      await world.pass(5 * retryMilliseconds);
-      expect(await stored('notes', app.own)).toMatchObject({ text: 'passes' });
-      vi.unstubAllEnvs();
-      cut.clear();
-      await world.pass(retryMilliseconds);
-      expect(await stored('comments', app.id)).toBeDefined();
-      expect(app.refused).toEqual([]);
-    },
-  );
+  it.each(['a custom check', 'the network'])('passes a project at which %s fails, and loses nothing', async (cause) => {
+    allowLoggedError('the custom check has a fault');
+    allowAnswer(500, '/api');
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    await using app = await begin();
+    await app.create(cause === 'a custom check' ? 'fails' : '');
+    await app.of('notes').change(app.own, { text: 'passes' });
+    cut.clear();
+    if (cause === 'the network') cut.add('projects');
+    // The project is set aside only after several attempts.
+    await world.pass(5 * retryMilliseconds);
+    expect(await stored('notes', app.own)).toMatchObject({ text: 'passes' });
+    vi.unstubAllEnvs();
+    cut.clear();
+    await world.pass(retryMilliseconds);
+    expect(await stored('comments', app.id)).toBeDefined();
+    expect(app.refused).toEqual([]);
+  });
 
   it('keeps a note that is edited, and then moved into a project at which a custom check fails', async () => {
     allowLoggedError('the custom check has a fault');

@@ -128,7 +128,7 @@ async function fillStorage(page: Page, text: string) {
   }`);
 }
 
-it('W35: says so if the storage is too full for a replication to start', async () => {
+it('says so if the storage is too full for a replication to start', async () => {
   await using server = await openServer();
   await using profile = await openBrowser();
   const page = await profile.context.newPage();
@@ -139,7 +139,7 @@ it('W35: says so if the storage is too full for a replication to start', async (
   await errorIn(page).toContain('its storage is full');
 });
 
-it('W35: goes on without a reload once the storage has room for its checkpoint again', async () => {
+it('goes on without a reload once the storage has room for its checkpoint again', async () => {
   await using server = await openServer();
   await using profile = await openBrowser();
   const page = await profile.context.newPage();
@@ -171,7 +171,7 @@ it('tells a tab that its filter does not hold, until it replicates itself', asyn
   await errorIn(other).toBeUndefined();
 });
 
-it('X44: keeps no record of a removed document, and shows it in all tabs if it returns', async () => {
+it('keeps no record of a removed document, and shows it in all tabs if it returns', async () => {
   await using server = await openServer();
   await using own = await openBrowser();
   const [left, right] = [await own.context.newPage(), await own.context.newPage()];

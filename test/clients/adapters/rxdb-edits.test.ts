@@ -8,7 +8,7 @@ const [before, after] = [
 ];
 const noCounters = () => false;
 
-it('W16: a settlement with the shown value keeps it, and its token, when a newer value arrives', () => {
+it('a settlement with the shown value keeps it, and its token, when a newer value arrives', () => {
   const known = withSettlement({ fields: { title: 'kept', text: 'old' } }, 'title', 1_000);
   const arrival = { fields: { title: 'unseen', text: 'new' }, conflicts: [], token: 'after' };
 
@@ -18,7 +18,7 @@ it('W16: a settlement with the shown value keeps it, and its token, when a newer
   expect(firstEdits(local, after, 1_000)).toMatchObject({ fields, settles: ['title'], basedOn: 'before' });
 });
 
-it('W31: a member that arrived beside an unsent one counts as seen, and is discarded in a request of its own', () => {
+it('a member that arrived beside an unsent one counts as seen, and is discarded in a request of its own', () => {
   const edit = (known: Known, member: string, at: number) =>
     withEdit(known, { paths: [['labels', member]], at, settles: [] });
   const added = { fields: { labels: { ':ann': true } }, known: edit({ fields: { labels: {} } }, ':ann', 1_000) };

@@ -83,7 +83,7 @@ function pushes(): () => number {
 }
 
 describe('an offline edit in RxDB', () => {
-  it('W32: loses to a later one, whatever else its user edits afterwards, and is settled offline', async () => {
+  it('loses to a later one, whatever else its user edits afterwards, and is settled offline', async () => {
     const { id, ann, bob, stored } = await begin();
     ann.device.goOffline();
     await ann.write({ title: 'old' });
@@ -113,7 +113,7 @@ describe('an offline edit in RxDB', () => {
     expect(await ann.card()).toMatchObject({ title: 'newer', text: 'of ann' });
   });
 
-  it('W31: does not replace a value that was stored under it, but one that its user saw meanwhile', async () => {
+  it('does not replace a value that was stored under it, but one that its user saw meanwhile', async () => {
     const { board, ann, bob, stored } = await begin();
     const { fetch } = globalThis;
     const isOfAnn = (url: unknown) => String(url).startsWith(new URL('/api', ann.device.url).href);
@@ -135,7 +135,7 @@ describe('an offline edit in RxDB', () => {
     expect(await stored()).toMatchObject({ value: { text: 'of ann' }, conflicts });
   });
 
-  it('W34: is not taken off the screen, and its document can be removed before the server has shown it', async () => {
+  it('is not taken off the screen, and its document can be removed before the server has shown it', async () => {
     const { board, ann } = await begin();
     const _id = `${board.id} 2`;
     const shown: unknown[] = [];
@@ -149,7 +149,7 @@ describe('an offline edit in RxDB', () => {
     expect((await cardsAt(site.replicas[0], board)).filter(({ value }) => value._id === _id)).toEqual([]);
   });
 
-  it('W15: of a removed document is kept with its values, until it is dismissed', async () => {
+  it('of a removed document is kept with its values, until it is dismissed', async () => {
     const { id, ann, bob, stored } = await begin();
     ann.device.goOffline();
     await ann.write({ title: 'in vain' });
@@ -184,7 +184,7 @@ describe('an offline edit in RxDB', () => {
     expect(count()).toBe(2);
   });
 
-  it('W33: that a former release has stored erases no newer one', async () => {
+  it('that a former release has stored erases no newer one', async () => {
     const { id, ann, bob, stored } = await begin();
     await later();
     const editedAt = now();
@@ -214,7 +214,7 @@ describe('an offline edit in RxDB', () => {
     expect(await stored()).toMatchObject({ value: { text: 'edited' }, conflicts });
   });
 
-  it('W17: of a unique value waits while its replica is cut off, and lets others pass', async () => {
+  it('of a unique value waits while its replica is cut off, and lets others pass', async () => {
     allowAnswer(503, '/api/v1/replication/');
     const { board, ann, stored } = await begin();
     site.replicas[0].cutFromRedis();

@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(closeWorld);
 
-it(`W19: loses no edit, in ${runs} schedules`, { timeout: 60_000 + 5_000 * runs }, async ({ annotate }) => {
+it(`loses no edit, in ${runs} schedules`, { timeout: 60_000 + 5_000 * runs }, async ({ annotate }) => {
   await annotate(JSON.stringify(await runSchedules(site, adapter, seed, runs)));
 });
 

@@ -111,7 +111,7 @@ it.each(['eager', 'on-demand'] as const)('W8: lists an older offline edit as a c
   expect(await titles()).toEqual(['of Bob', 'of Ann']);
 });
 
-it('W9: keeps a value that an unsent edit hides, and merges the members of a set, across a reload', async () => {
+it('keeps a value that an unsent edit hides, and merges the members of a set, across a reload', async () => {
   const { board, device, ann, bob, id, second, titles, reload, bobWrites } = await openBoard();
   const heal = cutPushes(device);
   ann.set(id, { title: 'of Ann' });
@@ -139,7 +139,7 @@ it('W9: keeps a value that an unsent edit hides, and merges the members of a set
   expect(membersOf(bob.cards.get(second)?.labels).join()).toBe('a,b');
 });
 
-it('W10, W14: shows and counts the writes of another tab, and edits them without a conflict', async () => {
+it('shows and counts the writes of another tab, and edits them without a conflict', async () => {
   const { device, ann, id, titles, open } = await openBoard();
   await ann.set(id, { title: 'earlier' }).isPersisted.promise;
   const tab = await open();
@@ -161,7 +161,7 @@ it('W10, W14: shows and counts the writes of another tab, and edits them without
   expect(await titles()).toEqual(['second tab']);
 });
 
-it('W11: lets a write that a former release stored replace only what is older', async () => {
+it('lets a write that a former release stored replace only what is older', async () => {
   const { board, ann, id, second, titles, open, bobWrites } = await openBoard();
   await ann.close();
   const [time, { name }] = [Date.now(), board.members[0]];
@@ -181,7 +181,7 @@ it('W11: lets a write that a former release stored replace only what is older', 
   expect([await titles(), await titles(second)]).toEqual([['of Bob', 'of Ann'], ['of Ann']]);
 });
 
-it("W12: corrects the time of a write by the server's clock", async () => {
+it("corrects the time of a write by the server's clock", async () => {
   const { device, ann, id, titles, bobWrites } = await openBoard();
   device.goOffline();
   await bobWrites('of Bob');
@@ -200,7 +200,7 @@ it("W12: corrects the time of a write by the server's clock", async () => {
   expect(await titles()).toEqual(['of Bob', 'of Ann']);
 });
 
-it('W13, W16: makes a conflict of what arrives while a form is open, and settles it offline', async () => {
+it('makes a conflict of what arrives while a form is open, and settles it offline', async () => {
   const { device, ann, id, titles, reload, bobWrites } = await openBoard();
   const basedOn = ann.cards.utils.basedOn(id);
   await bobWrites('of Bob');
@@ -243,7 +243,7 @@ it('edits old rows and an unsent one in one write, without a conflict', async ()
   expect(await Promise.all(ids.map(titles))).toEqual([['done'], ['done'], ['done']]);
 });
 
-it('W15: keeps a refused write across reloads until it is dismissed, or the storage is cleared', async () => {
+it('keeps a refused write across reloads until it is dismissed, or the storage is cleared', async () => {
   const { board, ann, bob, id, second, reload, open } = await openBoard();
   await bob.set(second, { code: board.id }).isPersisted.promise;
   const duplicate = (title: string) => ann.set(id, { code: board.id, title }).isPersisted.promise;
@@ -265,7 +265,7 @@ it('W15: keeps a refused write across reloads until it is dismissed, or the stor
   expect((await open()).status().refused).toEqual([]);
 });
 
-it('W17: keeps a unique value at a cut-off replica, lets other writes pass, and fails over', async () => {
+it('keeps a unique value at a cut-off replica, lets other writes pass, and fails over', async () => {
   allowAnswer(503, '/api');
   const { board, device, ann, id, second, titles } = await openBoard();
   const added = `${board.id} 2`;

@@ -22,12 +22,12 @@ beforeAll(async () => {
 });
 afterAll(closeWorld);
 
-it('W27: the server knows each document that the adapters send', () => {
+it('the server knows each document that the adapters send', () => {
   expect([...adapterProbes]).toEqual(expect.arrayContaining(Object.values(probes)));
   expect([...adapterCollectionDocuments]).toEqual(expect.arrayContaining(Object.values(collectionDocuments)));
 });
 
-it('W27: a document for a collection reaches no other one', () => {
+it('a document for a collection reaches no other one', () => {
   for (const text of adapterCollectionDocuments) {
     const roots = parse(text).definitions.flatMap((definition) =>
       definition.kind === Kind.OPERATION_DEFINITION ? definition.selectionSet.selections : [],
@@ -36,7 +36,7 @@ it('W27: a document for a collection reaches no other one', () => {
   }
 });
 
-it('W27: opens the named collections to the adapters, and nothing else', async () => {
+it('opens the named collections to the adapters, and nothing else', async () => {
   const { name, token } = await addMember(withNotes, 'ada');
   const post = async (path: string, body: object) => {
     const headers = { 'content-type': 'application/json', ...bearer(token) };
@@ -62,7 +62,7 @@ it('W27: opens the named collections to the adapters, and nothing else', async (
 });
 
 describe.each(adapters)('%s', (_, open) => {
-  it('W27: reads, follows and writes a collection that the operator has named', async () => {
+  it('reads, follows and writes a collection that the operator has named', async () => {
     const member = await addMember(withNotes, 'bob');
     const note = (text: string) => ({ _id: `${member.name} ${text}`, project: member.name, text });
     await upsert(withNotes, 'notes', note('a'));
@@ -80,7 +80,7 @@ describe.each(adapters)('%s', (_, open) => {
     expect(app.reports().map(({ code }) => code)).toEqual(['BAD_USER_INPUT']);
   });
 
-  it('W27: names the setting for any other collection', async () => {
+  it('names the setting for any other collection', async () => {
     const { token } = await addMember(withoutNotes, 'cy');
     await using app = await open(withoutNotes, { token });
 

@@ -1,4 +1,4 @@
-/** S78. Devices of Better Auth's users stay signed in at a spoke, which has no sessions and never sees the cookie. */
+/** Devices of Better Auth's users stay signed in at a spoke, which has no sessions and never sees the cookie. */
 import { bearer } from 'better-auth/plugins';
 import { beforeEach, expect, it } from 'vitest';
 import type { ClientOptions } from '../../../clients/client/api/types.ts';
@@ -82,7 +82,7 @@ it.each([
   ['with Better Auth', 'a list'],
   ['without it', 'a list'],
   ['without it', "the spoke's address"],
-] as const)('S78: a spoke %s serves a cookie through an outage and a reload, if url is %s', async (spoke, url) => {
+] as const)('a spoke %s serves a cookie through an outage and a reload, if url is %s', async (spoke, url) => {
   const { ann, shop, spokeUrl, open, cut } = await openSites(spoke);
   const options = url === 'a list' ? {} : { url: spokeUrl };
   const first = open(options);

@@ -1,4 +1,6 @@
-/** Two sites get the same deploys and writes. The documents of one store the defaults, and those of the other do not. */
+/**
+ * Two sites get the same deploys and writes. The documents of one store the defaults, and those of the other do not.
+ */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { TestResult } from '../../../testing/testing.ts';
@@ -82,7 +84,7 @@ const outcomeOf = ({ data, errors }: TestResult) => ({ data, errors: errors?.map
 
 type Page = { readonly tasks: { readonly pageInfo: { readonly endCursor: string | null } } };
 
-it.each([false, true])('D14, D16: older documents answer as if they stored the default (index: %s)', async (index) => {
+it.each([false, true])('D14: older documents answer as if they stored the default (index: %s)', async (index) => {
   const sample = (await fc.sample(tasks, { numRuns: count })).map((task, id) => ({ ...task, _id: String(id) }));
   await using older = await openTeam(sample, {}, { index });
   await using whole = await openTeam(sample.map(withDefaults), { role: 'EDITOR' }, { index });

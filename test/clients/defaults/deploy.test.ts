@@ -108,7 +108,7 @@ it('D14: writes that a device has queued before the deploy arrive, and beat the 
   });
 });
 
-it('D17: a map may be written without a member that has its default', async () => {
+it('a map may be written without a member that has its default', async () => {
   await using site = await openTeam([
     { _id: 'a', place: { town: 'Oslo' } },
     { _id: 'b' },
@@ -133,7 +133,7 @@ it('D17: a map may be written without a member that has its default', async () =
   expect(await dataOf(site.admin.execute(query))).toEqual({ tasks: { totalCount: 4 } });
 });
 
-it('D16: a device loses its rows when the default of a membership stops granting them', async () => {
+it('a device loses its rows when the default of a membership stops granting them', async () => {
   await using site = await openTeam([{ _id: 'a' }]);
   await site.deploy(release({ defaults }));
   const phone = await site.user('ann').device({ sync: [{ collection: 'tasks' }] });
@@ -145,7 +145,7 @@ it('D16: a device loses its rows when the default of a membership stops granting
   expect(await dataOf(phone.execute('{ tasks { totalCount } }'))).toEqual({ tasks: { totalCount: 0 } });
 });
 
-it('D17: a write to a part of a default object keeps its other parts', async () => {
+it('a write to a part of a default object keeps its other parts', async () => {
   const notes = t.collection('Note', { extra: t.json({ required, default: { a: 1, b: 2 } }) });
   await using site = await openNotes([{ _id: 'updated' }, { _id: 'upserted' }], notes);
 
@@ -166,7 +166,7 @@ it.each([
   'update(collection: "notes", id: "stored", operations: [{ set: { path: "look", value: {} } }])',
   'updateNote(id: "old", set: { rank: null })',
   'upsert(collection: "notes", document: { _id: "new", rank: null })',
-])('D17: refuses to clear the field by %s', async (write) => {
+])('refuses to clear the field by %s', async (write) => {
   const rank = t.int({ required, default: 3 });
   const notes = t.collection('Note', { rank, look: t.map({ rank }) });
   await using site = await openNotes([{ _id: 'old' }, { _id: 'stored', rank: 1, look: { rank: 1 } }], notes);
@@ -176,7 +176,7 @@ it.each([
   expect(errors).toMatchObject([{ message: expect.stringContaining('rank is required') }]);
 });
 
-it('D17: migrate sees that an older document has no value', async () => {
+it('migrate sees that an older document has no value', async () => {
   const notes = t.collection(
     'Note',
     { title: t.string(), size: t.int({ required, default: 0 }) },

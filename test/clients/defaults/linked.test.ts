@@ -36,7 +36,7 @@ async function openSites(atSpoke = former) {
   return { hub, spoke, settle, storeOlder, [Symbol.asyncDispose]: close };
 }
 
-it('D17: a default that is read and written back loses to an earlier, concurrent value, and reaches no spoke', async () => {
+it('a default that is read and written back loses to an earlier, concurrent value, and reaches no spoke', async () => {
   await using sites = await openSites();
   const { hub, spoke, settle } = sites;
   for (const _id of ['edited', 'untouched']) await upsert(spoke, 'teams', { _id });
@@ -60,7 +60,7 @@ it('D17: a default that is read and written back loses to an earlier, concurrent
   expect(await asAdmin(spoke, query)).toEqual(ranked(1, null));
 });
 
-it('D15: the remnant of a removed membership gets no default, and grants nothing', async () => {
+it('the remnant of a removed membership gets no default, and grants nothing', async () => {
   await using sites = await openSites();
   const { hub, spoke, settle } = sites;
   const ann = bearer(await tokenOf({ sub: 'ann' }));
@@ -85,7 +85,7 @@ it('D15: the remnant of a removed membership gets no default, and grants nothing
   );
 });
 
-it('D16: the shadow of an older document has the default, and a new default makes the spoke compare', async () => {
+it('the shadow of an older document has the default, and a new default makes the spoke compare', async () => {
   async function scopeBy(file: string): Promise<Scope> {
     const definitions = await loadDefinitions(file);
     const spoke = { name: 'shop-1', scope: scopeOf(definitions.spokes, 'shop', { store: '1' }) };
@@ -106,7 +106,7 @@ const editOffer = (id: string, edit: string) => `mutation { updateOffer(id: "${i
 it.each([
   ['the same', present],
   ['no', former],
-])('D18: a spoke with %s defaults gets and edits the documents that its scope has by a default', async (_, file) => {
+])('a spoke with %s defaults gets and edits the documents that its scope has by a default', async (_, file) => {
   await using sites = await openSites(file);
   const { hub, spoke, settle, storeOlder } = sites;
   await settle();
@@ -128,7 +128,7 @@ it.each([
   expect(await asAdmin(spoke, query)).toEqual({ offers: { nodes: [{ _id: 'kept' }] } });
 });
 
-it('D19: the first edits of a set at two sites merge as if it stored its default', async () => {
+it('the first edits of a set at two sites merge as if it stored its default', async () => {
   await using sites = await openSites(present);
   const { hub, spoke, settle, storeOlder } = sites;
   const races = [

@@ -1,4 +1,6 @@
-/** One replica stores a default, while a replica or a spoke that is cut off replaces the field or removes the document. */
+/**
+ * One replica stores a default, while a replica or a spoke that is cut off replaces the field or removes the document.
+ */
 import { expect, it } from 'vitest';
 import { collection, defineCollections, json, map, setOf, string } from '../../../definitions/language.ts';
 import { World } from '../../world/world.ts';
@@ -22,7 +24,7 @@ const release = (hasDefaults: boolean, history?: { days: number }) =>
 const setting = (id: string, path: string, value: string) =>
   `mutation { update(collection: "tasks", id: "${id}", operations: [{ set: { path: "${path}", value: ${value} } }]) { __typename } }`;
 
-it.each(['replica', 'spoke'])('D17, M41: a stored default gives way to the writes of a cut-off %s', async (kind) => {
+it.each(['replica', 'spoke'])('a stored default gives way to the writes of a cut-off %s', async (kind) => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings, replicas: kind === 'replica' ? 2 : 1 });
   const near = site.at(0);
@@ -57,7 +59,7 @@ it.each(['replica', 'spoke'])('D17, M41: a stored default gives way to the write
     });
 });
 
-it('D17: stored defaults hold up no undo of a creation or an addition', async () => {
+it('stored defaults hold up no undo of a creation or an addition', async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false, { days: 1 }), settings });
   const server = site.at(0);

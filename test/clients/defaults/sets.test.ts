@@ -44,7 +44,7 @@ const stories = [
   ),
 ].map((story, index) => ({ ...story, id: String(index) }));
 
-it.each(['server', 'device'])('D19: writes at a %s change the default like a stored set', async (place) => {
+it.each(['server', 'device'])('writes at a %s change the default like a stored set', async (place) => {
   await using site = await openTeam(stories.map(({ id }) => ({ _id: id, title: id })));
   await site.deploy(release({ defaults }));
   const phone = await site.user('ann').device({ sync: [{ collection: 'tasks' }] });
@@ -65,7 +65,7 @@ it.each(['server', 'device'])('D19: writes at a %s change the default like a sto
   }
 });
 
-it('D19: a set that was emptied before the deploy stays empty', async () => {
+it('a set that was emptied before the deploy stays empty', async () => {
   const writes = Object.entries({ discarded: discard('a'), replaced: replace([]), nulled: replace(null) });
   await using site = await openTeam(writes.map(([id]) => ({ _id: id, title: id, tags: ['a'] })));
   for (const [id, write] of writes) await run(site.admin, write, id);
@@ -79,7 +79,7 @@ it('D19: a set that was emptied before the deploy stays empty', async () => {
   }
 });
 
-it('D19: an undo brings back the members that the set showed', async () => {
+it('an undo brings back the members that the set showed', async () => {
   await using site = await openTeam([{ _id: 'old', title: 'old' }]);
   await site.deploy(release({ defaults }));
   const ann = site.user('ann');
@@ -96,7 +96,7 @@ it('D19: an undo brings back the members that the set showed', async () => {
   await expectUndos(['a', 'x']);
 });
 
-it('D19: a set within a map keeps its default, whether the document has the map or not', async () => {
+it('a set within a map keeps its default, whether the document has the map or not', async () => {
   await using site = await createTestSite({ collections: { notes: t.collection('Note', { title: t.string() }) } });
   await store(site.admin, 'notes', [{ _id: 'a' }, { _id: 'b', look: null }, { _id: 'c', look: {} }]);
   const look = t.map({ sizes: t.setOf(t.int(), { required: true, default: [1, 2] }) }, { required: true });
@@ -111,7 +111,7 @@ it('D19: a set within a map keeps its default, whether the document has the map 
   });
 });
 
-it('D19, H29: rules judge the undo of a first edit as a write of its member', async () => {
+it('rules judge the undo of a first edit as a write of its member', async () => {
   const tags = t.setOf(t.string(), { required: true, default: ['ann'] });
   const open = {
     read: t.signedIn,

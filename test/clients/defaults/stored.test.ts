@@ -1,4 +1,4 @@
-/** D53. The admin tells stored values from the defaults that stand in for missing values. */
+/** The admin tells stored values from the defaults that stand in for missing values. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -34,13 +34,13 @@ it.for([
   ['{ path: "place.zone", isStored: false }', page('missing', 'null')],
   ['{ path: "tags", isStored: false }', page('missing', 'null')],
   ['{ path: "_id", isStored: false }', page()],
-] as const)('D53: %s finds documents by what they store', async ([where, expected]) => {
+] as const)('%s finds documents by what they store', async ([where, expected]) => {
   await using site = await openDeployed();
 
   expect(await dataOf(site.admin.execute(found(where)))).toEqual(expected);
 });
 
-it('D53: the admin gives a value to the documents that store none, even the default', async () => {
+it('the admin gives a value to the documents that store none, even the default', async () => {
   await using site = await openDeployed();
   const where = '{ path: "priority", isStored: false }';
 
@@ -53,7 +53,7 @@ it('D53: the admin gives a value to the documents that store none, even the defa
   expect(await dataOf(site.admin.execute(found(where)))).toEqual(page());
 });
 
-it('D53: only the admin learns what a document stores', async () => {
+it('only the admin learns what a document stores', async () => {
   await using site = await openDeployed();
   const stored = '{ document(collection: "tasks", id: "missing") { storedValue } }';
   const ann = site.user('ann');
@@ -63,7 +63,7 @@ it('D53: only the admin learns what a document stores', async () => {
     expect((await ann.execute(query)).errors).toMatchObject([{ extensions: { code: 'FORBIDDEN' } }]);
 });
 
-it('D53: export --stored leaves out the defaults that stand in', async () => {
+it('export --stored leaves out the defaults that stand in', async () => {
   await using folder = await temporaryFolder();
   const DATA_DIR = join(folder.path, 'data');
   const COLLECTIONS = join(folder.path, 'collections.ts');
@@ -87,7 +87,7 @@ it('D53: export --stored leaves out the defaults that stand in', async () => {
   expect(await exported('--stored')).toEqual({ _id: 'a' });
 });
 
-it('D51: readDefaults needs nonNull', () => {
+it('readDefaults needs nonNull', () => {
   const definitions = t.defineCollections({}, { api: { nonNull: false, readDefaults: true } });
 
   expect(() => checkDefinitions(definitions)).toThrow('api.readDefaults needs api.nonNull');

@@ -18,7 +18,7 @@ const edits = [
   { edit: 'set: { priority: 1, tags: ["z"] }', priority: 1, tags: ['z'] },
 ];
 
-it.each(['before', 'after'])('D17: documents keep what they read, with edits that arrive %s', async (when) => {
+it.each(['before', 'after'])('documents keep what they read, with edits that arrive %s', async (when) => {
   const ids = edits.map((_, index) => String(index));
   await using site = await openTeam(ids.map((_id) => ({ _id, label: null, place: { town: 't' } })));
   await site.deploy(release({ defaults }));
@@ -50,39 +50,36 @@ const concurrentEdits = [
   { edit: 'set: { region: "south", tags: [] }', tags: [] },
 ].flatMap((scene) => ['a', 'z'].map((name) => ({ ...scene, name })));
 
-it.each(concurrentEdits)(
-  'D19: the command keeps the concurrent $tags of replica $name',
-  async ({ name, edit, tags }) => {
-    await using redis = await startRedisWithLog();
-    await using link = await linkTo(redis);
-    const open = (id: string, file: string, url = redis.url) =>
-      openServer({ ...closedSite, COLLECTIONS: join(import.meta.dirname, file), REDIS_URL: url, REPLICA_ID: id });
-    await using plain = await open('plain', 'former-shops.ts');
-    await using near = await open('near', 'shops.ts');
-    await using far = await open(name, 'shops.ts', `redis://127.0.0.1:${link.port}`);
-    const replicas = [plain, near, far].map(({ tideline }) => tideline.replica);
-    async function settle(): Promise<void> {
-      for (const from of replicas) for (const to of replicas) await to.waitFor(from.token, 60_000);
-    }
-    function run() {
-      vi.stubEnv('ADMIN_SECRET', adminSecret);
-      return runCommand(command, 'offers', '--defaults', '--url', near.url).finally(() => vi.unstubAllEnvs());
-    }
-    await upsert(plain, 'offers', { _id: 'o' });
-    await settle();
+it.each(concurrentEdits)('the command keeps the concurrent $tags of replica $name', async ({ name, edit, tags }) => {
+  await using redis = await startRedisWithLog();
+  await using link = await linkTo(redis);
+  const open = (id: string, file: string, url = redis.url) =>
+    openServer({ ...closedSite, COLLECTIONS: join(import.meta.dirname, file), REDIS_URL: url, REPLICA_ID: id });
+  await using plain = await open('plain', 'former-shops.ts');
+  await using near = await open('near', 'shops.ts');
+  await using far = await open(name, 'shops.ts', `redis://127.0.0.1:${link.port}`);
+  const replicas = [plain, near, far].map(({ tideline }) => tideline.replica);
+  async function settle(): Promise<void> {
+    for (const from of replicas) for (const to of replicas) await to.waitFor(from.token, 60_000);
+  }
+  function run() {
+    vi.stubEnv('ADMIN_SECRET', adminSecret);
+    return runCommand(command, 'offers', '--defaults', '--url', near.url).finally(() => vi.unstubAllEnvs());
+  }
+  await upsert(plain, 'offers', { _id: 'o' });
+  await settle();
 
-    link.cut();
-    await asAdmin(far, `mutation { updateOffer(id: "o", ${edit}) { __typename } }`);
-    expect((await run()).stdout).toContain('1 of 1 documents');
-    link.heal();
-    await settle();
-    expect(await asAdmin(near, '{ offer(id: "o") { tags } }')).toEqual({ offer: { tags } });
-    await run();
-    await settle();
+  link.cut();
+  await asAdmin(far, `mutation { updateOffer(id: "o", ${edit}) { __typename } }`);
+  expect((await run()).stdout).toContain('1 of 1 documents');
+  link.heal();
+  await settle();
+  expect(await asAdmin(near, '{ offer(id: "o") { tags } }')).toEqual({ offer: { tags } });
+  await run();
+  await settle();
 
-    expect((await run()).stdout).toContain('0 of 1 documents');
-    expect(await asAdmin(plain, '{ offer(id: "o") { region tags conflicts { path } } }')).toEqual({
-      offer: { region: 'south', tags, conflicts: [] },
-    });
-  },
-);
+  expect((await run()).stdout).toContain('0 of 1 documents');
+  expect(await asAdmin(plain, '{ offer(id: "o") { region tags conflicts { path } } }')).toEqual({
+    offer: { region: 'south', tags, conflicts: [] },
+  });
+});

@@ -95,7 +95,7 @@ async function play(user: Pick<TestUser, 'execute'>, id: string, field: string, 
 
 const numRuns = 8;
 
-it.each(subjects)('D19, H20: undos treat an implied $field as if stored', async ({ field, writes, examples }) => {
+it.each(subjects)('undos treat an implied $field as if stored', async ({ field, writes, examples }) => {
   const step = fc.oneof(fc.constantFrom(...writes), fc.nat(20));
   const stories = [
     ...examples,

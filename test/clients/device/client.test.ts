@@ -210,7 +210,7 @@ describe('a scope that cannot be synced', () => {
     expect(await refusalOf(client, { collection: 'syncs' })).toMatchObject(naming('BAD_USER_INPUT', '1 scopes'));
   });
 
-  it('W27: reads a collection that is not trusted, while trusted mutations arrive and others are handed back', async () => {
+  it('reads a collection that is not trusted, while trusted mutations arrive and others are handed back', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'trusted-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const TRUSTED_DOCUMENTS = join(folder, 'manifest.json');
@@ -317,7 +317,7 @@ it('gives up a query at a network that has gone silent', async () => {
   expect(codeOf(await client.execute('{ syncs { totalCount } }'))).toBe('NOT_SYNCED');
 });
 
-it('W9: keeps a value as a conflict that arrived beneath an unsent edit, but not one that was shown', async () => {
+it('keeps a value as a conflict that arrived beneath an unsent edit, but not one that was shown', async () => {
   await upsert(server, 'orders', { _id: 'typed', note: 'first' });
   const { device, client } = await open();
   device.http.cut();
@@ -339,7 +339,7 @@ it('W9: keeps a value as a conflict that arrived beneath an unsent edit, but not
 });
 
 it.each([[[]], [[{ collection: 'orders', where: { note: { eq: 'other' } } }]]])(
-  'V8: shows no part of a document for an upsert that leaves it outside the scopes %j',
+  'shows no part of a document for an upsert that leaves it outside the scopes %j',
   async (scopes) => {
     const id = `outside ${scopes.length}`;
     await upsert(server, 'orders', { _id: id, code: id });

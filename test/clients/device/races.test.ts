@@ -73,7 +73,7 @@ describe('a device', () => {
     expect([faults, await votesOn(client)]).toEqual([[], { [card]: 0 }]);
   });
 
-  it('V6: loads no rows again for a new tab with fewer scopes', async () => {
+  it('loads no rows again for a new tab with fewer scopes', async () => {
     const first = await device.syncedTab();
     const before = await storedKeys();
 

@@ -55,7 +55,7 @@ describe('a refused mutation', () => {
     expect(refusals(client)).toEqual(['INTERNAL_SERVER_ERROR']);
   });
 
-  it('V3: is one whose answer was lost for longer than the site keeps keys', async () => {
+  it('is one whose answer was lost for longer than the site keeps keys', async () => {
     const { device, client } = await open();
     await client.execute(addOrder, { code: 'before' });
     await client.synced();
@@ -77,7 +77,7 @@ describe('a refused mutation', () => {
   });
 });
 
-describe('A24: a removal that would take an unseen write is refused, and can be retried', () => {
+describe('a removal that would take an unseen write is refused, and can be retried', () => {
   const byId = 'mutation ($id: ID!) { removeOrder(id: $id) { ids } }';
   const optimistic = { dropOrder: () => true };
   const left = (id: string) =>

@@ -73,13 +73,13 @@ async function relayList(client: Client, job: string): Promise<List> {
 
 const libraries = Object.entries({ Apollo: apollo, urql, Relay: relayList });
 
-it.for(libraries)('V19: transfers each row once, and leaves no gap, with %s', async ([name, open]) => {
+it.for(libraries)('transfers each row once, and leaves no gap, with %s', async ([name, open]) => {
   const { job, message, device, options, received } = await openChat(200, server);
   const list = await open(await device.syncedTab(options), job);
   await world.settled();
   expect(timesIn(list.data())).toEqual(latest(200, 30));
 
-  // W63. The list of urql is a single page, which has no room for the row that a new message pushes out.
+  // The list of urql is a single page, which has no room for the row that a new message pushes out.
   const kept = name === 'urql' ? 0 : 1;
   for (let page = 1; page <= 4; page += 1) {
     await Promise.all([list.more(), upsert(server, 'messages', message(200 + page))]);
@@ -95,7 +95,7 @@ it.for(libraries)('V19: transfers each row once, and leaves no gap, with %s', as
   expect(device.sockets).toHaveLength(1);
 });
 
-it('V19: keeps the rows before a fixed page live, without a gap', async () => {
+it('keeps the rows before a fixed page live, without a gap', async () => {
   const { job, message, device, options, received } = await openChat(100, server);
   const client = await device.syncedTab(options);
   const after = endOf((await client.execute(chatQuery, { job })).data);

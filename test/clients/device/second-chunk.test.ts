@@ -50,34 +50,31 @@ it.each([
   ['missing', 'scopes', app],
   ['late', 'autoSync', { autoSync: true }],
   ['missing', 'autoSync', { autoSync: true }],
-] as const)(
-  'V98: reads, writes and sends while the chunk is %s, with %s, and then syncs',
-  async (state, _, options) => {
-    await using world = await World.open();
-    const { server, device, chunk, reload } = await openCrew(world, options);
-    device.goOffline();
-    const client = await reload(state);
+] as const)('reads, writes and sends while the chunk is %s, with %s, and then syncs', async (state, _, options) => {
+  await using world = await World.open();
+  const { server, device, chunk, reload } = await openCrew(world, options);
+  device.goOffline();
+  const client = await reload(state);
 
-    await client.execute(setJob, { job: 'pump', set: { title: 'mine' } });
-    expect(await client.execute(titles)).toEqual({ data: job('mine'), extensions: { source: 'device' } });
-    await world.pass(100);
-    expect(client.status.get().loading).toBeUndefined();
-    device.goOnline();
-    await world.pass(10_000);
-    expect(await asAdmin(server, titles)).toEqual(job('mine'));
-    const other = await world.within(20_000, client.execute('{ boards { nodes { _id } } }'));
-    expect(other.data).toEqual({ boards: { nodes: [{ _id: 'crew' }] } });
+  await client.execute(setJob, { job: 'pump', set: { title: 'mine' } });
+  expect(await client.execute(titles)).toEqual({ data: job('mine'), extensions: { source: 'device' } });
+  await world.pass(100);
+  expect(client.status.get().loading).toBeUndefined();
+  device.goOnline();
+  await world.pass(10_000);
+  expect(await asAdmin(server, titles)).toEqual(job('mine'));
+  const other = await world.within(20_000, client.execute('{ boards { nodes { _id } } }'));
+  expect(other.data).toEqual({ boards: { nodes: [{ _id: 'crew' }] } });
 
-    await upsert(server, 'jobs', { _id: 'pump', title: 'theirs' });
-    chunk.state = 'served';
-    await world.pass(10_000);
-    expect((await client.execute(titles)).data).toEqual(job('theirs'));
-    expect(client.status.get()).toMatchObject({ waiting: 0, error: undefined });
-    expect(world.errors).toEqual([]);
-  },
-);
+  await upsert(server, 'jobs', { _id: 'pump', title: 'theirs' });
+  chunk.state = 'served';
+  await world.pass(10_000);
+  expect((await client.execute(titles)).data).toEqual(job('theirs'));
+  expect(client.status.get()).toMatchObject({ waiting: 0, error: undefined });
+  expect(world.errors).toEqual([]);
+});
 
-it('V98: names the missing chunk in each call that needs it', async () => {
+it('names the missing chunk in each call that needs it', async () => {
   await using world = await World.open();
   const { first, reload } = await openCrew(world, { autoSync: true });
   const { id } = await first.files.add(photoOf(100));
@@ -93,7 +90,7 @@ it('V98: names the missing chunk in each call that needs it', async () => {
   await client.close();
 });
 
-it('V98: keeps stored files, and holds back the mutations from an unsent file on, until the chunk comes', async () => {
+it('keeps stored files, and holds back the mutations from an unsent file on, until the chunk comes', async () => {
   await using world = await World.open();
   const { server, device, first, chunk, reload } = await openCrew(world, withFiles);
   const photo = photoOf(1_000);
@@ -120,7 +117,7 @@ it('V98: keeps stored files, and holds back the mutations from an unsent file on
 const counted = '{ jobsAggregate { groups { count } } }';
 const oneJob = { data: { jobsAggregate: { groups: [{ count: 1 }] } }, extensions: { source: 'device' } };
 
-it('V98: answers an aggregate offline once the chunk is here, with no error before', async () => {
+it('answers an aggregate offline once the chunk is here, with no error before', async () => {
   await using world = await World.open();
   const { device, chunk, reload } = await openCrew(world);
   device.goOffline();
@@ -136,7 +133,7 @@ it('V98: answers an aggregate offline once the chunk is here, with no error befo
   expect(results).toEqual([oneJob]);
 });
 
-it('V98: leaves aggregates and validation to the server while the chunk is missing', async () => {
+it('leaves aggregates and validation to the server while the chunk is missing', async () => {
   await using world = await World.open();
   const { reload } = await openCrew(world);
   const client = await reload('missing');
@@ -146,7 +143,7 @@ it('V98: leaves aggregates and validation to the server while the chunk is missi
     expect((await client.execute(invalid)).errors?.[0]?.extensions?.code).toBe('GRAPHQL_VALIDATION_FAILED');
 });
 
-it('V98: when the chunk comes, an invalid watch gets its error, and a valid one hears nothing', async () => {
+it('when the chunk comes, an invalid watch gets its error, and a valid one hears nothing', async () => {
   await using world = await World.open();
   const { chunk, reload } = await openCrew(world);
   const client = await reload('late');
@@ -162,7 +159,7 @@ it('V98: when the chunk comes, an invalid watch gets its error, and a valid one 
   expect(invalid.at(-1)?.errors?.[0]?.message).toContain('$unused');
 });
 
-it('V98: a watch that needs the server names the missing chunk, and is live once that comes', async () => {
+it('a watch that needs the server names the missing chunk, and is live once that comes', async () => {
   await using world = await World.open();
   const { chunk, reload } = await openCrew(world, { sync: [{ collection: 'jobs' }] });
   const client = await reload('missing');

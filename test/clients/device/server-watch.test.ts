@@ -47,7 +47,7 @@ async function watch(client: Client, document = titles) {
   return { results, seen, stop };
 }
 
-describe('V8: a watch that no scope covers', () => {
+describe('a watch that no scope covers', () => {
   it('takes a few hundred bytes for a change of a long list, and keeps the other objects', async () => {
     await using ann = await open();
     const more = Array.from({ length: 50 }, (_, n) => ({

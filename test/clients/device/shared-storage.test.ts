@@ -105,7 +105,7 @@ it('V7: stores who the user is with the operations that it saves from a lost sto
   expect(new Set(ownersOfWrites)).toEqual(new Set([1]));
 });
 
-it('V3: shows an operation once that it sent while the storage was full', async () => {
+it('shows an operation once that it sent while the storage was full', async () => {
   const former = await device.syncedTab();
   device.goOffline();
   await former.execute(vote, { card });

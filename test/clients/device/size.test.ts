@@ -13,21 +13,21 @@ const laterCode = [
   /^replica\/(crdt|query)\//,
 ];
 
-it('V98: the usual entry has no import(), which some builds refuse, and stays within its size', async () => {
+it('the usual entry has no import(), which some builds refuse, and stays within its size', async () => {
   const chunks = await withEsbuild(pageOf('client.ts'));
 
   expect(chunks).toHaveLength(1);
   expect(gzippedBytesOf(chunks)).toBeLessThan(mostGzippedBytes.whole);
 });
 
-it('V190: with Vite, the early entry starts from one script, which stays within its size', async () => {
+it('with Vite, the early entry starts from one script, which stays within its size', async () => {
   const first = firstChunks(await withVite(pageOf('early.ts')));
 
   expect(first).toHaveLength(1);
   expect(gzippedBytesOf(first)).toBeLessThan(mostGzippedBytes.vite);
 });
 
-it('V190: with esbuild, the early entry starts without the engine and graphql-js, and stays within its size', async () => {
+it('with esbuild, the early entry starts without the engine and graphql-js, and stays within its size', async () => {
   const chunks = await withEsbuild(pageOf('early.ts'));
 
   const all = chunks.flatMap(({ sources }) => sources);
@@ -38,7 +38,7 @@ it('V190: with esbuild, the early entry starts without the engine and graphql-js
   expect(gzippedBytesOf(firstChunks(chunks))).toBeLessThan(mostGzippedBytes.esbuild);
 });
 
-it('V182: the early entry has all code for a list of addresses and for passes in one chunk, which no other chunk needs', async () => {
+it('the early entry has all code for a list of addresses and for passes in one chunk, which no other chunk needs', async () => {
   const chunks = await withEsbuild(pageOf('early.ts'));
 
   const isOfList = (source: string) => /^clients\/client\/(addresses|passes)\//.test(source);

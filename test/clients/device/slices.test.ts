@@ -55,7 +55,7 @@ async function openBehind(world: World): Promise<Device> {
   return device;
 }
 
-it('V58: shows a large version whole in each tab, and each mutation meanwhile at once and once', async () => {
+it('shows a large version whole in each tab, and each mutation meanwhile at once and once', async () => {
   await using world = await World.open();
   const device = await openBehind(world);
   device.goOffline();
@@ -83,7 +83,7 @@ it('V58: shows a large version whole in each tab, and each mutation meanwhile at
   expect(world.errors).toEqual([]);
 });
 
-it('V55, V58: starts with all rows and queued mutations, and has answered its watches once it is synced', async () => {
+it('starts with all rows and queued mutations, and has answered its watches once it is synced', async () => {
   await using world = await World.open();
   const device = await openBehind(world);
   const first = slowTab(device);
@@ -108,7 +108,7 @@ it('V55, V58: starts with all rows and queued mutations, and has answered its wa
   expect(list.result?.data).toEqual({ messages: { nodes: [{ sentAt: 1 }] } });
 });
 
-it('V55: pauses neither small work on a slow device, nor any work under fake timers', async () => {
+it('pauses neither small work on a slow device, nor any work under fake timers', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const work = (steps: number, milliseconds: number) =>

@@ -95,7 +95,7 @@ it('resumes with patches, and loads only the scope that is new', async () => {
   ]);
 });
 
-it('V2: resumes a load between two pages, and ends at the version of the writes that came meanwhile', async () => {
+it('resumes a load between two pages, and ends at the version of the writes that came meanwhile', async () => {
   const { ann, board, card } = await team();
   const documents = Array.from({ length: 2_500 }, (_, at) => ({
     _id: `${board}-${at}`,
@@ -123,7 +123,7 @@ it('V2: resumes a load between two pages, and ends at the version of the writes 
   expect(changes.flatMap((change) => change.rows ?? []).length).toBeLessThan(1_510);
 });
 
-it('V3: names the operations that a version includes, earlier and later ones, and no fence', async () => {
+it('names the operations that a version includes, earlier and later ones, and no fence', async () => {
   const { ann, card } = await team();
   await post(ann, queued('earlier', { card }));
   await post(ann, { query: fenceDocument, extensions: { idempotencyKey: 'fenced' } });
@@ -170,7 +170,7 @@ it('V5: commits no operation of a batch once the replica has taken a staged writ
   expect(await votesAt(server, card)).toBe(1);
 });
 
-it('V37: lets only its own user amend an open sync', async () => {
+it('lets only its own user amend an open sync', async () => {
   const { ann, card } = await team();
   const { next } = sync(ann, { mode: 'LOAD_LIVE', name: 'phone', scopes: [ballots] });
   const amendment = { amends: 'phone', scopes: [cards], without: ['ballots'] };

@@ -46,7 +46,7 @@ it('shows and sends the write of a killed tab, after a restart of the browser', 
   expect(await votesAt(server, present.card)).toBe(1);
 });
 
-it('V6: shows the same in two tabs, offline too', async () => {
+it('shows the same in two tabs, offline too', async () => {
   const tabs = [await syncedTab(), await syncedTab()] as const;
   const bothShow = (...votes: number[]) => Promise.all(tabs.map((tab) => shownIn(tab).toEqual(votes)));
   await asAdmin(server, vote, { card: present.card });
@@ -66,7 +66,7 @@ it('V6: shows the same in two tabs, offline too', async () => {
   await statusOf(tabs[1]).toMatchObject({ refused: [] });
 });
 
-it.for(['older', 'newer'])('V6: syncs and sends in the other tab when the %s one is killed', async (which) => {
+it.for(['older', 'newer'])('syncs and sends in the other tab when the %s one is killed', async (which) => {
   const [older, newer] = [await syncedTab(), await syncedTab()];
   const [killed, left] = which === 'older' ? [older, newer] : [newer, older];
   link.cut();
@@ -80,7 +80,7 @@ it.for(['older', 'newer'])('V6: syncs and sends in the other tab when the %s one
   await shownIn(left).toEqual([0, 1, 3]);
 });
 
-it('W37: shows and sends the mutation that a closing tab has stored', async () => {
+it('shows and sends the mutation that a closing tab has stored', async () => {
   const [closing, staying] = [await syncedTab(), await syncedTab()];
 
   await beginToClose(closing);

@@ -68,7 +68,7 @@ const committed = (collection: string, field = 'text') =>
   asAdmin(server, `{ all: ${collection}(where: { text: { eq: "${text}" } }) { nodes { ${field} } } }`);
 const only = (...nodes: readonly object[]) => ({ all: { nodes } });
 
-describe('W38: a token function that fails', () => {
+describe('a token function that fails', () => {
   it('leaves the client its last token', async () => {
     endpoint = throws;
 
@@ -119,7 +119,7 @@ describe('W38: a token function that fails', () => {
   });
 });
 
-describe('V26: a mutation without a token', () => {
+describe('a mutation without a token', () => {
   it.each([
     'mutation ($text: ID!) { removeNote(id: $text) { ids } }',
     'mutation ($text: String) { gone: removeNotes(where: { text: { eq: $text } }) { __typename } }',

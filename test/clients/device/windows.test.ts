@@ -23,7 +23,7 @@ afterAll(() => world[Symbol.asyncDispose]());
 const timesOn = async (client: Client, job: string, first = 30) =>
   timesIn((await client.execute(chatQuery, { job, first })).data);
 
-it('V16: keeps the latest rows across a restart, and answers offline as the server did, with unsent rows', async () => {
+it('keeps the latest rows across a restart, and answers offline as the server did, with unsent rows', async () => {
   const { job, message, device, options, received } = await openChat(100, server);
   await (await device.syncedTab(options)).close();
   device.goOffline();
@@ -42,7 +42,7 @@ it('V16: keeps the latest rows across a restart, and answers offline as the serv
   expect(Object(data?.job).messages.pageInfo).toEqual({ hasPreviousPage: true, hasNextPage: false });
 });
 
-it('V17: refuses offline what lies beyond the edge, and names the scope to add', async () => {
+it('refuses offline what lies beyond the edge, and names the scope to add', async () => {
   const { job, device, options } = await openChat(100, server);
   const client = await device.syncedTab(options);
   const filter = `where: { jobId: { eq: "${job}" } }`;
@@ -67,7 +67,7 @@ it('V17: refuses offline what lies beyond the edge, and names the scope to add',
   expect([timesIn(short.data), short.extensions.partial]).toEqual([latest(99, 29), true]);
 });
 
-it('V17: gives a first page that unsent removals have made short, if it tells that more follow', async () => {
+it('gives a first page that unsent removals have made short, if it tells that more follow', async () => {
   const { job, message, device, options } = await openChat(100, server);
   const first = await device.syncedTab(options);
   const list = watched(first, chatQuery, { job });
@@ -94,7 +94,7 @@ it('V17: gives a first page that unsent removals have made short, if it tells th
   expect(timesIn(again.result?.data)).toEqual([101, ...latest(98, 29)]);
 });
 
-it('V17: answers everything from a window that has all matches, until it has not', async () => {
+it('answers everything from a window that has all matches, until it has not', async () => {
   const { job, message, device, options } = await openChat(30, server);
   const client = await device.syncedTab(options);
   const count = watched(client, `{ messages(where: { jobId: { eq: "${job}" } }) { totalCount } }`, {});
@@ -111,7 +111,7 @@ it('V17: answers everything from a window that has all matches, until it has not
   expect(shown()).toEqual([30, 'device']);
 });
 
-it('V16: lets the next row enter, shows whole transactions in all tabs, and follows the membership', async () => {
+it('lets the next row enter, shows whole transactions in all tabs, and follows the membership', async () => {
   const { ann, job, message, device, options } = await openChat(100, server);
   const [follower, leader] = [await device.syncedTab(options), await device.syncedTab(options)];
   const both = `{ job(id: "${job}") { last } messages(where: { jobId: { eq: "${job}" } }, orderBy: { sentAt: DESC }, first: 1) { nodes { sentAt } } }`;
@@ -142,7 +142,7 @@ it('V16: lets the next row enter, shows whole transactions in all tabs, and foll
   expect(await timesOn(follower, job)).toEqual([101, ...latest(98, 29)]);
 });
 
-it('V16: resumes at another replica with only the changes', async () => {
+it('resumes at another replica with only the changes', async () => {
   const { job, message, device, options, received } = await openChat(100, server, other);
   const client = await device.syncedTab(options);
   device.goOffline();
@@ -160,7 +160,7 @@ it('V16: resumes at another replica with only the changes', async () => {
   expect(received).toEqual([101, 70]);
 });
 
-it('V18, V19: grows for a watch of any tab by the further rows, and has its own size after a restart', async () => {
+it('grows for a watch of any tab by the further rows, and has its own size after a restart', async () => {
   const { job, device, options, received } = await openChat(200, server);
   const [follower, leader] = [await device.syncedTab(options), await device.syncedTab(options)];
   received.length = 0;
@@ -181,7 +181,7 @@ it('V18, V19: grows for a watch of any tab by the further rows, and has its own 
   expect(await timesOn(restarted, job, 31)).toBeUndefined();
 });
 
-it('V19: does not grow for a watch that needs the server anyway', async () => {
+it('does not grow for a watch that needs the server anyway', async () => {
   const { job, device, options, received } = await openChat(100, server);
   const client = await device.syncedTab(options);
   const after = Object((await client.execute(chatQuery, { job })).data).messages.pageInfo.endCursor;
@@ -195,7 +195,7 @@ it('V19: does not grow for a watch that needs the server anyway', async () => {
   expect(received).toEqual(latest(70, 30));
 });
 
-it('V19: tells a watch offline that it lacks rows, and answers it once they have come', async () => {
+it('tells a watch offline that it lacks rows, and answers it once they have come', async () => {
   const { job, device, options } = await openChat(100, server);
   const client = await device.syncedTab(options);
   device.goOffline();

@@ -7,7 +7,7 @@ import { there } from '../../servers/there.ts';
 import { all, set } from '../outbox/storage-contract.ts';
 import { key } from './keys.ts';
 
-it('V705: TanStack DB refuses to store plain rows beside an encrypted client', async ({ onTestFinished }) => {
+it('TanStack DB refuses to store plain rows beside an encrypted client', async ({ onTestFinished }) => {
   const url = `http://127.0.0.1:${await freePort()}/graphql`;
   const { connection, close } = createClient({ url, storage: encryptedStorage(memoryStorage(), key) });
   onTestFinished(close);
@@ -15,7 +15,7 @@ it('V705: TanStack DB refuses to store plain rows beside an encrypted client', a
   expect(() => tidelineCollectionOptions({ connection, collection: 'notes', offline: 'app' })).toThrow('unencrypted');
 });
 
-it("V705: a page leaves another app's writes plain, and follows a tab that encrypts them", async () => {
+it("a page leaves another app's writes plain, and follows a tab that encrypts them", async () => {
   const plain = memoryStorage();
   const encryption = there(encryptedStorage(memoryStorage(), key).encryption, 'the encryption');
   const find = () => encryption.wrapFound(plain, Promise.resolve());

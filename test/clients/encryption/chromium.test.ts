@@ -95,7 +95,7 @@ async function workOffline(board: string, wasEncrypted: boolean) {
   };
 }
 
-it('V705: offline work survives a restart and reaches the server, and the profile never shows it', async () => {
+it('offline work survives a restart and reaches the server, and the profile never shows it', async () => {
   const { search, expectShownAndSent, open } = await workOffline('encrypted', true);
   expect(await search()).toEqual({ inStores: [], inFiles: [] });
 
@@ -111,7 +111,7 @@ it('V705: offline work survives a restart and reaches the server, and the profil
   expect(left).toEqual(['tideline app']);
 });
 
-it('V703: the same search finds all of it without encryption, and the work survives the move', async () => {
+it('the same search finds all of it without encryption, and the work survives the move', async () => {
   const { search, expectShownAndSent, names } = await workOffline('plain', false);
   expect(await search()).toEqual({ inStores: names, inFiles: names });
 

@@ -1,4 +1,4 @@
-/** Devices keep this format. Never change the example in docs/internals/encrypted-storage.md. */
+/** Devices keep this format. Never change the example in docs/internals/formats.md. */
 import { createHmac, hkdfSync } from 'node:crypto';
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { build } from 'esbuild';
@@ -12,8 +12,8 @@ import { key } from './keys.ts';
 
 const values = { 'last user': 'subject zoë', b: Uint8Array.of(1, 2), c: { n: 1n } };
 
-it('V700: reads the golden bytes, and writes under their names', async () => {
-  const golden: Record<string, string> = JSON.parse(blockOf('docs/internals/encrypted-storage.md', 'json').text);
+it('reads the golden bytes, and writes under their names', async () => {
+  const golden: Record<string, string> = JSON.parse(blockOf('docs/internals/formats.md', 'json').text);
   const inner = memoryStorage();
   for (const [name, text] of Object.entries(golden))
     await set(inner, { [name]: name === '~encrypted' ? text : Buffer.from(text, 'hex') });
@@ -24,7 +24,7 @@ it('V700: reads the golden bytes, and writes under their names', async () => {
   expect(Object.keys(await all(inner))).toEqual(Object.keys(golden));
 });
 
-it('V701: writes what the description alone can read', async () => {
+it('writes what the description alone can read', async () => {
   const inner = memoryStorage();
   await set(encryptedStorage(inner, key), values);
   const keyFor = (use: string) => Buffer.from(hkdfSync('sha256', key, '', `tideline storage 1 ${use}`, 32));

@@ -56,7 +56,7 @@ function moveUntilKilled(inner: DeviceStorage, lastStep: number): Promise<boolea
   });
 }
 
-it.each(Object.entries(storages))('V703: %s loses nothing if its move is killed at any step', async (_, create) => {
+it.each(Object.entries(storages))('%s loses nothing if its move is killed at any step', async (_, create) => {
   const others = fc.dictionary(fc.stringMatching(/^[a-c ]{0,6}$/), fc.jsonValue({ maxDepth: 1 }), { maxKeys: 4 });
   const property = fc.property(fc.nat(10), others, fc.nat(10), async (chunks, more, secondKill) => {
     const entries = { ...more, ...storeOf(chunks) };
@@ -74,7 +74,7 @@ it.each(Object.entries(storages))('V703: %s loses nothing if its move is killed 
   await fc.assert(property, { numRuns: scaled(3) });
 });
 
-it('V703: a folder loses nothing at a SIGKILL within a transaction, and keeps no plain value', async () => {
+it('a folder loses nothing at a SIGKILL within a transaction, and keeps no plain value', async () => {
   const { path, storage } = newFolder();
   await set(storage, storeOf(10));
   await storage.close?.();
@@ -89,7 +89,7 @@ it('V703: a folder loses nothing at a SIGKILL within a transaction, and keeps no
   expect(textOfFolder(path)).not.toContain('secret');
 });
 
-it('V703: SQLite keeps no plain value, and after VACUUM no plain name', async () => {
+it('SQLite keeps no plain value, and after VACUUM no plain name', async () => {
   const database = newDatabase();
   const inner = sqliteStorage(drivers['expo-sqlite'](database));
   await set(inner, storeOf(200));
@@ -102,7 +102,7 @@ it('V703: SQLite keeps no plain value, and after VACUUM no plain name', async ()
   expect(bytesOf(database).includes('subject')).toBe(false);
 });
 
-it('V703: two tabs move and write at once, while a plain tab stores rows and a mutation', async () => {
+it('two tabs move and write at once, while a plain tab stores rows and a mutation', async () => {
   const property = fc.property(fc.scheduler(), async (scheduler) => {
     const inner = memoryStorage();
     await set(inner, { ...storeOf(5), count: 0 });
@@ -121,7 +121,7 @@ it('V703: two tabs move and write at once, while a plain tab stores rows and a m
   await fc.assert(property, { numRuns: scaled(100) });
 });
 
-it("V704: takes a plain tab's sign-out and scopes, but not its half download of an unsent file", async () => {
+it("takes a plain tab's sign-out and scopes, but not its half download of an unsent file", async () => {
   const inner = memoryStorage();
   const file = { 'file entry f': { chunks: 1, own: {} }, 'file chunk f 0 ': Uint8Array.of(1, 2) };
   const half = { 'file entry f': { chunks: 0, restBytes: 1 }, 'file chunk f 0 ': Uint8Array.of(1) };

@@ -15,7 +15,7 @@ describe.each(Object.entries(storages))('over %s', (_, create) => {
     return () => encryptedStorage(inner, async () => key);
   });
 
-  it('V700: shows no name and no value, of moved entries or of new ones', async () => {
+  it('shows no name and no value, of moved entries or of new ones', async () => {
     const inner = create();
     const former = { 'secret a': 'secret', ['secret'.repeat(100)]: { secret: 1 } };
     const added = { 'secret b': new TextEncoder().encode('secret') };
@@ -28,7 +28,7 @@ describe.each(Object.entries(storages))('over %s', (_, create) => {
     expect(await all(encryptedStorage(inner, key))).toEqual({ ...former, ...added });
   });
 
-  it('V702: fails under a wrong key and changes nothing, until the app erases the store', async () => {
+  it('fails under a wrong key and changes nothing, until the app erases the store', async () => {
     const inner = create();
     const right = encryptedStorage(inner, key);
     const wrong = encryptedStorage(inner, otherKey);
@@ -58,7 +58,7 @@ async function filled() {
   return { inner, storage, stored };
 }
 
-it('V700: refuses a value with any changed byte, a shortened one, a swapped one and a plain one', async () => {
+it('refuses a value with any changed byte, a shortened one, a swapped one and a plain one', async () => {
   const { inner, storage, stored } = await filled();
   expect(stored).toHaveLength(2);
   for (const { name, bytes } of stored) {
@@ -74,7 +74,7 @@ it('V700: refuses a value with any changed byte, a shortened one, a swapped one 
   expect(await all(storage)).toEqual({ a: 'one', b: 'two' });
 });
 
-it('V700: repeats no nonce for another value, even without random numbers', async ({ onTestFinished }) => {
+it('repeats no nonce for another value, even without random numbers', async ({ onTestFinished }) => {
   const noncesOf = async () => (await filled()).stored.map(({ bytes }) => bytes.slice(0, 24).join());
   expect(new Set([...(await noncesOf()), ...(await noncesOf())]).size).toBe(4);
 
@@ -84,7 +84,7 @@ it('V700: repeats no nonce for another value, even without random numbers', asyn
   expect(new Set(await noncesOf()).size).toBe(2);
 });
 
-it('V702: tells a wrong key without the header, and a newer format by it', async () => {
+it('tells a wrong key without the header, and a newer format by it', async () => {
   const { inner } = await filled();
   await set(inner, { [headerKey]: undefined });
   await expect(encryptedStorage(inner, otherKey).read('absent ')).rejects.toMatchObject(failed);
@@ -94,7 +94,7 @@ it('V702: tells a wrong key without the header, and a newer format by it', async
   await expect(all(encryptedStorage(inner, key))).rejects.toThrow('a newer release');
 });
 
-it('V702: gives a store to one of two keys that race for it', async () => {
+it('gives a store to one of two keys that race for it', async () => {
   const inner = memoryStorage();
   const results = await Promise.allSettled([key, otherKey].map((own) => set(encryptedStorage(inner, own), { a: 1 })));
   expect(results).toMatchObject([{ status: 'fulfilled' }, { reason: failed }]);
@@ -131,7 +131,7 @@ it('keeps any text as a name and as a value, and finds it by each prefix', async
   await fc.assert(property, { numRuns: scaled(100) });
 });
 
-it('V701: fetches no rows and no files for a small read', async () => {
+it('fetches no rows and no files for a small read', async () => {
   const inner = memoryStorage();
   const storage = encryptedStorage(inner, key);
   const names = ['copy state', 'copy rows a 0 ', 'leader', 'load rows a 1 ', 'file chunk a 1 ', 'file chunk a 10 '];

@@ -31,7 +31,7 @@ async function withPlainText(name: string, sentIds: readonly string[]) {
   return { plain, disk, open: () => new EncryptedTexts(name, report, { ...encryption, wrap }) };
 }
 
-it('V705: moves a text once, however many sent documents it has', async () => {
+it('moves a text once, however many sent documents it has', async () => {
   const { disk, open } = await withPlainText('many', ['a', 'b', 'c']);
 
   const copy = await open().read(user, 'diary');
@@ -40,7 +40,7 @@ it('V705: moves a text once, however many sent documents it has', async () => {
   expect(disk.changes).toBe(1);
 });
 
-it('V705: reports a move that leaves texts plain, and ends it once the storage takes changes', async () => {
+it('reports a move that leaves texts plain, and ends it once the storage takes changes', async () => {
   const { plain, disk, open } = await withPlainText('full', ['a']);
   disk.isFull = true;
   const texts = open();

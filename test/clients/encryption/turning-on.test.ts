@@ -21,7 +21,7 @@ const votesOn = (client: Client) => client.execute('{ issue(id: "i0") { votes } 
 const showing = (votes: number) => ({ data: { issue: { votes } } });
 
 describe('a plain store', () => {
-  it('V703: keeps the rows, mutations and files of a user who is away during the move', async () => {
+  it('keeps the rows, mutations and files of a user who is away during the move', async () => {
     const { device, openTab, openEncrypted, expectInSync } = await openApp();
     const { token } = device;
     const former = openTab('present');
@@ -48,7 +48,7 @@ describe('a plain store', () => {
     await expectInSync(client, 2);
   });
 
-  it('V704: counts each mutation once while a plain tab stays open, also those that it leaves unsent', async () => {
+  it('counts each mutation once while a plain tab stays open, also those that it leaves unsent', async () => {
     const { device, openTab, openEncrypted, expectInSync, edit } = await openApp();
     const former = openTab('present');
     await former.client.synced();
@@ -74,7 +74,7 @@ describe('a plain store', () => {
   });
 });
 
-describe('V702: a locked store', () => {
+describe('a locked store', () => {
   async function withUnsentVote() {
     const app = await openApp();
     const tab = app.openEncrypted();

@@ -21,24 +21,21 @@ async function usedBy(world: World, ...users: readonly string[]) {
   return { device, server, openTab };
 }
 
-it.each(['cut', 'freeze'] as const)(
-  "V702: a cookie's user takes a minute for the passphrase, after a %s",
-  async (fault) => {
-    await using world = await World.open();
-    const { device, server, openTab } = await usedBy(world, 'ann', 'bob');
-    device.line[fault]();
+it.each(['cut', 'freeze'] as const)("a cookie's user takes a minute for the passphrase, after a %s", async (fault) => {
+  await using world = await World.open();
+  const { device, server, openTab } = await usedBy(world, 'ann', 'bob');
+  device.line[fault]();
 
-    const { client } = openTab(() => world.pass(60_000).then(() => key));
+  const { client } = openTab(() => world.pass(60_000).then(() => key));
 
-    expect(textsIn(await client.execute(listNotes))).toEqual(['of bob']);
-    await client.execute(addNote, { text: 'offline' });
-    device.goOnline();
-    await world.pass(30_000);
-    expect(textsIn(await server.ask(listNotes, {}, asAdmin))).toContain('offline by bob');
-  },
-);
+  expect(textsIn(await client.execute(listNotes))).toEqual(['of bob']);
+  await client.execute(addNote, { text: 'offline' });
+  device.goOnline();
+  await world.pass(30_000);
+  expect(textsIn(await server.ask(listNotes, {}, asAdmin))).toContain('offline by bob');
+});
 
-it('V702: a watch goes on once the key function works, although accessToken fails', async () => {
+it('a watch goes on once the key function works, although accessToken fails', async () => {
   await using world = await World.open();
   const { device, openTab } = await usedBy(world, 'ann');
   device.goOffline();

@@ -30,7 +30,7 @@ async function openReleases(world: World, hasHistory: boolean) {
   return { site, near, read, send };
 }
 
-describe.each([true, false])('D48: a queue meets two releases (history: %s)', (hasHistory) => {
+describe.each([true, false])('a queue meets two releases (history: %s)', (hasHistory) => {
   /** The function moves the values of `first` at their arrival. The server of `second` lacks it. */
   const stories = [
     { first: ['set: { phone: "2" }'], second: [late], job: { number: null } },
@@ -72,7 +72,7 @@ describe.each([true, false])('D48: a queue meets two releases (history: %s)', (h
     mapClearings.flatMap((clearing) => [0, 1].map((replica) => ({ source, clearing, replica }))),
   );
 
-  it.each(reloads)('D50: $clearing at replica $replica takes a member that arrived before a $source', async (story) => {
+  it.each(reloads)('$clearing at replica $replica takes a member that arrived before a $source', async (story) => {
     await using world = await World.open();
     const { site, near, read, send } = await openReleases(world, hasHistory);
     const servers = [near, site.at(1)];
@@ -95,7 +95,7 @@ describe.each([true, false])('D48: a queue meets two releases (history: %s)', (h
   });
 });
 
-it.each(mapClearings)('D50: %s takes a member that the write just before it has brought', async (clearing) => {
+it.each(mapClearings)('%s takes a member that the write just before it has brought', async (clearing) => {
   await using world = await World.open();
   const site = await world.openSite({ collections: t.defineCollections({ jobs: moving }), settings });
   const server = site.at(0);

@@ -14,7 +14,7 @@ const creation = `mutation ($id: ID!) {
 const reading =
   'query ($id: ID!) { job(id: $id) { title conflicts { path } } twin(id: $id) { title conflicts { path } } }';
 
-it("D38: an offline edit outlives a value that the function clears, as it outlives a user's removal", async () => {
+it("an offline edit outlives a value that the function clears, as it outlives a user's removal", async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings });
   const server = site.at(0);

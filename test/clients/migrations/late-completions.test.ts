@@ -66,7 +66,7 @@ async function openLateRemoval(layout?: Parameters<typeof openStory>[0]) {
   return { ...story, late };
 }
 
-describe.each([true, false])('D44: a late removal is completed (history: %s)', (hasHistory) => {
+describe.each([true, false])('a late removal is completed (history: %s)', (hasHistory) => {
   it('after the only replica was killed while it applied the removal', async () => {
     const { world, site, spoke, moved } = await openLateRemoval({ hasHistory });
     const hub = site.at(0);
@@ -104,7 +104,7 @@ describe.each([true, false])('D44: a late removal is completed (history: %s)', (
   });
 });
 
-describe('D48: a late removal from sums', () => {
+describe('a late removal from sums', () => {
   const whole = { visits: 6, title: 'first memo', lost: [] };
   const rest = { visits: 1, title: 'first', lost: [] };
 
@@ -119,7 +119,7 @@ describe('D48: a late removal from sums', () => {
     return { ...story, late };
   }
 
-  it.each([1, 2])('counts once, and H47 undoes and redoes it (%i replicas)', async (replicas) => {
+  it.each([1, 2])('counts once, and can be undone and redone (%i replicas)', async (replicas) => {
     const { world, site, ann, late, heal, read } = await openSums(replicas);
     await heal();
     expect(await read()).toMatchObject(rest);
@@ -144,7 +144,7 @@ describe('D48: a late removal from sums', () => {
     expect(await read()).toMatchObject({ visits: 6 });
   });
 
-  it('H47: its undo yields to a later count, and says so', async () => {
+  it('its undo yields to a later count, and says so', async () => {
     const { ann, bob, late, heal, read } = await openSums();
     await heal();
     await bob.did(edit('increment: { visits: 10 }'));
@@ -155,7 +155,7 @@ describe('D48: a late removal from sums', () => {
   });
 });
 
-it.each(['checkpoint', 'snapshot'])('D48, D49: a %s has the vacated fields and the replacements', async (source) => {
+it.each(['checkpoint', 'snapshot'])('a %s has the vacated fields and the replacements', async (source) => {
   const { world, site, ann, admin, offline, release, migrate, moved } = await openStory();
   const hub = site.at(0);
   async function reload() {
@@ -184,7 +184,7 @@ it.each(['checkpoint', 'snapshot'])('D48, D49: a %s has the vacated fields and t
   expect(await moved()).toEqual({ ...kept, remark: 'third' });
 });
 
-describe('H47: the undo of a late removal', () => {
+describe('the undo of a late removal', () => {
   it.each([1, 2])('gives a member the moved values back, and a redo takes them (%i replicas)', async (replicas) => {
     const { world, ann, late, heal, moved } = await openLateRemoval({ replicas });
     await heal();

@@ -77,7 +77,7 @@ const creation =
 const edit = (changes: string) =>
   `mutation ($id: ID!) { updateJob(id: $id, ${changes}) { __typename } updateTwin(id: $id, ${changes}) { __typename } }`;
 
-describe.each([true, false])('D48, D49, D50: late queues (history: %s)', (hasHistory) => {
+describe.each([true, false])('late queues (history: %s)', (hasHistory) => {
   const spokes = { shop: { jobs: { write: true }, twins: { write: true } } };
   const release = (jobs: typeof moving) =>
     t.defineCollections({ jobs, twins }, { spokes, ...(hasHistory && { history: { days: 1 } }) });

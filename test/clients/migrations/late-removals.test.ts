@@ -103,79 +103,79 @@ const edited = { stored, seen: 'set: { phone: "9" }' };
 const sum = { stored: { extra: 5 }, seen: 'increment: { sum: 1 }' };
 const vacatedStoriesWith = (hasHistory: boolean, isRemovalKnown: boolean, isSequenceKnown: boolean) =>
   Object.entries<Story>({
-    'D49: a replaced value goes with its successor': {
+    'a replaced value goes with its successor': {
       ...edited,
       late: ['set: { phone: "2" }', 'set: { phone: "3" }', late],
       job: { number: null },
     },
-    'D49: a replaced value goes with a successor that is cleared after a sync': {
+    'a replaced value goes with a successor that is cleared after a sync': {
       ...edited,
       late: 'set: { phone: "2" }',
       informed: ['set: { phone: null }'],
       job: { number: null },
     },
-    'D49: the move of an equal successor is no removal': {
+    'the move of an equal successor is no removal': {
       stored,
       late: 'set: { phone: "1" }',
       job: { number: '1' },
     },
-    'D49: a value that the successor had not seen stays': {
+    'a value that the successor had not seen stays': {
       stored,
       unseen: 'set: { phone: "9" }',
       late: ['set: { phone: "2" }', late],
       job: { number: '9' },
     },
-    'D49: an edit of the new field outlives the successor': {
+    'an edit of the new field outlives the successor': {
       stored,
       afterMove: 'set: { number: "9" }',
       late: ['set: { phone: "2" }', late],
       job: { number: '9' },
     },
-    'D48: a set goes after an addition, or the log warns': {
+    'a set goes after an addition, or the log warns': {
       stored: { codes: ['a'] },
       late: ['add: { codes: ["b"] }', 'remove: [codes]'],
       job: { keys: isSequenceKnown ? [] : ['a'] },
       warns: !isSequenceKnown,
     },
-    'D48: a set goes beside a member that moved at its arrival, or the log warns': {
+    'a set goes beside a member that moved at its arrival, or the log warns': {
       stored: { codes: ['a'] },
       afterMove: 'add: { codes: ["u"] }',
       late: 'remove: [codes]',
       job: { keys: isRemovalKnown ? ['u'] : ['a', 'u'] },
       warns: !isRemovalKnown,
     },
-    'D48: a counter goes after an increment, or the log warns': {
+    'a counter goes after an increment, or the log warns': {
       stored: { hours: 5 },
       late: ['increment: { hours: 1 }', 'remove: [hours]'],
       job: { total: isSequenceKnown ? 0 : 5 },
       warns: !isSequenceKnown,
     },
-    'D48: a value leaves its sum, or the log warns': {
+    'a value leaves its sum, or the log warns': {
       ...sum,
       late: 'remove: [extra]',
       job: { sum: hasHistory ? 1 : 6 },
       warns: !hasHistory,
     },
-    'D48: the log warns of a sum that has changed': {
+    'the log warns of a sum that has changed': {
       ...sum,
       afterMove: 'increment: { sum: 2 }',
       late: 'remove: [extra]',
       job: { sum: 8 },
       warns: true,
     },
-    'D48: the log warns of a sum with an unseen count': {
+    'the log warns of a sum with an unseen count': {
       ...sum,
       unseen: 'increment: { extra: 2 }',
       late: 'remove: [extra]',
       job: { sum: 8 },
       warns: true,
     },
-    'D48: a writer who saw the old field empty leaves the sum': {
+    'a writer who saw the old field empty leaves the sum': {
       ...sum,
       informed: ['remove: [extra]'],
       job: { sum: 6 },
     },
-    'D48: a writer who saw the old fields empty takes only its own parts': {
+    'a writer who saw the old fields empty takes only its own parts': {
       stored: { hours: 5, codes: ['a'] },
       informed: ['increment: { hours: 1 }, add: { codes: ["b"] }', 'remove: [hours, codes]'],
       job: { total: 5, keys: ['a'] },
@@ -186,13 +186,13 @@ const plot = { plot: { dirt: 'clay', side: 'N' } };
 const memberStoriesWith = (isKnown: boolean, isRelayed: boolean): [string, Story][] => [
   ...mapClearings.flatMap((clearing) =>
     Object.entries<Story>({
-      [`D50: ${clearing} takes a moved member, or the log warns`]: {
+      [`${clearing} takes a moved member, or the log warns`]: {
         stored: plot,
         late: clearing,
         job: { soil: isKnown ? null : 'clay' },
         warns: !isKnown,
       },
-      [`D50: ${clearing} takes a replaced member`]: {
+      [`${clearing} takes a replaced member`]: {
         stored: plot,
         late: newDirt,
         informed: [clearing],
@@ -201,26 +201,26 @@ const memberStoriesWith = (isKnown: boolean, isRelayed: boolean): [string, Story
     }),
   ),
   ...Object.entries<Story>({
-    'D50: a writer who saw the map without the member clears nothing': {
+    'a writer who saw the map without the member clears nothing': {
       stored: plot,
       informed: ['set: { plot: { side: "S" } }'],
       job: { soil: 'clay' },
       // The hub gets the same operations from a spoke that has not seen the move.
       warns: isRelayed,
     },
-    'D50: a member that is given again stays': {
+    'a member that is given again stays': {
       stored: plot,
       late: 'set: { plot: { dirt: "clay", side: "S" } }',
       job: { soil: 'clay' },
     },
-    'D46: a late member conflicts with an edit of its new field': {
+    'a late member conflicts with an edit of its new field': {
       stored: plot,
       afterMove: 'set: { soil: "loam" }',
       late: newDirt,
       job: { soil: 'loam' },
       migrated: { conflicts: [{ path: 'soil' }] },
     },
-    'D32: an edit of the new field outlives an older member': {
+    'an edit of the new field outlives an older member': {
       stored: plot,
       seen: 'set: { soil: "loam" }',
       job: { soil: 'loam', conflicts: [] },

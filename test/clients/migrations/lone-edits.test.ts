@@ -74,7 +74,7 @@ const storiesWith = (hasHistory: boolean) =>
     },
   });
 
-it('D46: a lone edit adds to a moved set, and the command reports a counter with two counts', async () => {
+it('a lone edit adds to a moved set, and the command reports a counter with two counts', async () => {
   const counted = {
     labels: t.setOf(t.string(), old),
     tags: t.setOf(t.string()),
@@ -113,7 +113,7 @@ it('D46: a lone edit adds to a moved set, and the command reports a counter with
   expect(await asAdmin(site.at(0), '{ job(id: "counter") { hours time } }')).toEqual({ job: { hours: null, time: 8 } });
 });
 
-describe.each([true, false])('D45, D46: after a lone edit (history: %s)', (hasHistory) => {
+describe.each([true, false])('after a lone edit (history: %s)', (hasHistory) => {
   const options = { spokes: { shop: { jobs: { write: true } } }, ...(hasHistory && { history: { days: 1 } }) };
   const release = (jobs: typeof migrating) => t.defineCollections({ jobs }, { api: { generic: true }, ...options });
   const stories = storiesWith(hasHistory);

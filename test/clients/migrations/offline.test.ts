@@ -57,7 +57,7 @@ const stories: Readonly<Record<string, Story>> = {
     unseen: 'add: { tags: ["unseen "] }',
     job: { tags: ['offline', 'unseen'], conflicts: [] },
   },
-  'D40: a discard in the former spelling takes the member, unless somebody has added it again': {
+  'a discard in the former spelling takes the member, unless somebody has added it again': {
     seen: 'add: { tags: ["gone ", "again ", "kept "] }',
     queued: 'discard: { tags: ["gone ", "again "] }',
     unseen: 'add: { tags: ["again "] }',
@@ -78,12 +78,12 @@ const stories: Readonly<Record<string, Story>> = {
 
 /** The device's write is the first to migrate the field. */
 const firsts: Readonly<Record<string, Story>> = {
-  'D41: an unseen member of a map gets no conflict with its own spelling': {
+  'an unseen member of a map gets no conflict with its own spelling': {
     queued: 'set: { place: { shelf: "offline " } }',
     merged: 'place: { room: "colleague " }',
     job: { place: { room: 'colleague', shelf: 'offline' }, conflicts: [] },
   },
-  'D41: an unseen member of a set stays once': {
+  'an unseen member of a set stays once': {
     queued: 'set: { tags: ["offline "] }',
     unseen: 'add: { tags: ["unseen "] }',
     job: { tags: ['offline', 'unseen'], conflicts: [] },
@@ -111,7 +111,7 @@ describe.each([
   { way: 'the command', told: Object.entries({ ...stories, ...removals }), refusals: 2 },
   { way: 'a write of another field', told: Object.entries(stories), refusals: 0 },
   { way: 'the queued write', told: Object.entries(firsts), refusals: 0 },
-])('M39, D38, D40, D41: after a migration by $way', ({ way, told, refusals }) => {
+])('M39: after a migration by $way', ({ way, told, refusals }) => {
   const results = new Map<string, unknown>();
   let refused: readonly unknown[];
 

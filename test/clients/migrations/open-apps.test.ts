@@ -143,7 +143,7 @@ const allStories = Object.entries<Story>({
 
 const ways = ['the command', 'the write'].flatMap((way) => ['an app', 'a device'].map((writer) => [writer, way]));
 
-describe.each(ways)('D42: %s is online, and writes to a value that %s has moved', (writer, way) => {
+describe.each(ways)('%s is online, and writes to a value that %s has moved', (writer, way) => {
   // The server knows that a device has shown a map empty, so its nulls clear nothing: see replacements.test.ts.
   const stories = allStories.filter(([, { writes }]) => writer === 'an app' || !writes.join().includes('upsertJob'));
   const results = new Map<string, unknown>();

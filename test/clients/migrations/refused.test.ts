@@ -35,7 +35,7 @@ async function openHub(world: World) {
   return { hub, applyRefused };
 }
 
-it('S50, M39: the migrated values still win over an older offline edit', async () => {
+it('M39: the migrated values still win over an older offline edit', async () => {
   await using world = await World.open();
   const { hub, applyRefused } = await openHub(world);
   const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server: hub });
@@ -54,7 +54,7 @@ it('S50, M39: the migrated values still win over an older offline edit', async (
   expect(await asAdmin(hub, reading)).toEqual({ job });
 });
 
-it('S50: the migration takes no edit that the spoke had not seen', async () => {
+it('the migration takes no edit that the spoke had not seen', async () => {
   await using world = await World.open();
   const { hub, applyRefused } = await openHub(world);
 

@@ -138,7 +138,7 @@ const ways = [
   { way: 'the queued write', hasHistory: false },
 ].flatMap((way) => [true, false].map((isDeprecated) => ({ ...way, isDeprecated })));
 
-describe.each(ways)('D42, D54: after a move by $way (history: $hasHistory, deprecated: $isDeprecated)', (given) => {
+describe.each(ways)('after a move by $way (history: $hasHistory, deprecated: $isDeprecated)', (given) => {
   const { way, hasHistory, isDeprecated } = given;
   const fields = fieldsWith(isDeprecated ? { deprecated: 'It has moved.' } : {});
   const release = (jobs: typeof moving) =>
@@ -206,7 +206,7 @@ describe.each(ways)('D42, D54: after a move by $way (history: $hasHistory, depre
   });
 });
 
-it('D47: the command names the cleared fields that are not deprecated too', async () => {
+it('the command names the cleared fields that are not deprecated too', async () => {
   await using world = await World.open();
   const fields = fieldsWith({});
   const site = await world.openSite({

@@ -302,7 +302,7 @@ describe.each([
   { way: 'the command', hasHistory: true },
   { way: 'the command', hasHistory: false },
   { way: 'the queued write', hasHistory: false },
-])('D42: a write to a value that $way has moved (history: $hasHistory)', ({ way, hasHistory }) => {
+])('a write to a value that $way has moved (history: $hasHistory)', ({ way, hasHistory }) => {
   const release = (jobs: typeof moving) =>
     t.defineCollections({ jobs }, { api: { generic: true }, ...(hasHistory ? { history: { days: 1 } } : {}) });
   // A later edit, or the first of several writes, would migrate the document.

@@ -36,7 +36,7 @@ async function diverged(world: World, farEdit: string, nearEdit: string) {
   return { near, reunite };
 }
 
-it('D38: a second run keeps a moved value beside the older edit of a replica without the function', async () => {
+it('a second run keeps a moved value beside the older edit of a replica without the function', async () => {
   await using world = await World.open();
   const { near, reunite } = await diverged(world, 'phone: "far"', 'phone: "near"');
   await migrate(near);
@@ -47,7 +47,7 @@ it('D38: a second run keeps a moved value beside the older edit of a replica wit
   expect(await read(near, 'number')).toEqual({ job: { number: 'near', conflicts: lost('far') } });
 });
 
-it('D39: the command migrates each value of a conflict', async () => {
+it('the command migrates each value of a conflict', async () => {
   await using world = await World.open();
   const { near, reunite } = await diverged(world, 'place: { room: "far " }', 'place: { room: "near " }');
   await reunite();
@@ -81,7 +81,7 @@ function isDefaultTitle({ tideline }: WorldServer): boolean {
   return job !== undefined && isDefaultAt(job, 'title');
 }
 
-it('D39: the command migrates a value that has lost to a migrated value', async () => {
+it('the command migrates a value that has lost to a migrated value', async () => {
   await using world = await World.open();
   const { near, reunite } = await diverged(world, 'title: "far "', 'title: "near "');
   await migrate(near);
@@ -93,7 +93,7 @@ it('D39: the command migrates a value that has lost to a migrated value', async 
   expect(await migrate(near)).toEqual({ migrateDocuments: [] });
 });
 
-it('D31: a field that the command clears does not exist', async () => {
+it('a field that the command clears does not exist', async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings });
   await asAdmin(site.at(0), create);
@@ -165,7 +165,7 @@ it('S37: a spoke names the documents in which a restored hub may have brought ba
   ]);
 });
 
-it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s its restore', async (when) => {
+it.each(['before', 'after'])('a recall keeps what the hub has migrated %s its restore', async (when) => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings });
   const hub = site.at(0);
@@ -213,7 +213,7 @@ it.each([
   expect(await read(server, shown)).toEqual({ job: { [shown]: 'right', conflicts: [] } });
 });
 
-it("H39: a spoke's write that dropped nothing meets the value that an undo brings back", async () => {
+it("a spoke's write that dropped nothing meets the value that an undo brings back", async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings });
   const hub = site.at(0);

@@ -93,7 +93,7 @@ const withRows: Record<string, Partial<ClientOptions>> = {
   autoSync: { autoSync: true },
 };
 
-describe.each(Object.entries({ ...withRows, 'default settings': {} }))('W81: With %s, a page', (_, options) => {
+describe.each(Object.entries({ ...withRows, 'default settings': {} }))('With %s, a page', (_, options) => {
   it.each(['online', 'offline'])('keeps fresh HTML over an older device %s, and becomes live', async (line) => {
     const { world, device, render, openPage, write } = await open(options);
     await write('add', 11);
@@ -163,7 +163,7 @@ describe.each(Object.entries({ ...withRows, 'default settings': {} }))('W81: Wit
     expect(frames).toEqual(['10 9+']);
   });
 
-  it('W62: adds a page to a rendered list without the option of a cache, and keeps both pages live', async () => {
+  it('adds a page to a rendered list without the option of a cache, and keeps both pages live', async () => {
     const { world, render, openPage, write } = await open(options);
     const query = documentOf(`query ($after: String) {
       messages(orderBy: { rank: DESC }, first: 2, after: $after) { nodes { id rank votes } pageInfo { endCursor } } }`);
@@ -195,7 +195,7 @@ describe.each(Object.entries({ ...withRows, 'default settings': {} }))('W81: Wit
     expect(frames).toEqual(['9+']);
   });
 
-  it('W82: keeps nothing that was rendered for another user', async () => {
+  it('keeps nothing that was rendered for another user', async () => {
     const { world, device, render, openPage } = await open(options);
     const html = await render();
     device.token = await tokenOf({ sub: 'bob' });
@@ -209,7 +209,7 @@ describe.each(Object.entries({ ...withRows, 'default settings': {} }))('W81: Wit
   });
 });
 
-describe.each(Object.entries(withRows))('W81: With %s, a device', (_, options) => {
+describe.each(Object.entries(withRows))('With %s, a device', (_, options) => {
   it('replaces old HTML offline', async () => {
     const { world, device, visit, render, openPage, write } = await open(options);
     const old = await render();

@@ -40,7 +40,7 @@ describe.each([
     return { tab, signIn, texts: () => expect.poll(() => tab.locator('body > p').allTextContents(), within) };
   }
 
-  it.each(['cookie', 'token'])("W80: pages have the rows of their %s's user, and leave no socket", async (by) => {
+  it.each(['cookie', 'token'])("pages have the rows of their %s's user, and leave no socket", async (by) => {
     const { sockets, requests } = site.line;
     async function browse(user: string) {
       const secret = by === 'token' ? await tokenOf({ sub: user }) : sessionOf(user);
@@ -59,13 +59,13 @@ describe.each([
     await expect.poll(site.connections).toBe(0);
   });
 
-  it('W80: a route handler lends the cookie to no other origin', async () => {
+  it('a route handler lends the cookie to no other origin', async () => {
     expect(await site.add('eve', 'forged', 'http://localhost:1')).toBe('refused');
     expect(await site.add('eve', 'forged', 'null')).toBe('refused');
     expect(await site.add('eve', 'own')).toBe('added');
   });
 
-  it('W82: a page becomes live with one socket, and changes with its user', async () => {
+  it('a page becomes live with one socket, and changes with its user', async () => {
     const { sockets } = site.line;
     const { tab, signIn, texts } = await openPage('cat');
     await site.add('cat', 'live');

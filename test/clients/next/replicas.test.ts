@@ -21,7 +21,7 @@ async function openSite(world: World) {
   return { renderer, render, add };
 }
 
-it('W83: a page has the write that another replica has just confirmed', async () => {
+it('a page has the write that another replica has just confirmed', async () => {
   await using world = await World.open();
   const { renderer, render, add } = await openSite(world);
 
@@ -31,7 +31,7 @@ it('W83: a page has the write that another replica has just confirmed', async ()
   expect(await render()).toEqual(['new by ann', 'of ann']);
 });
 
-it.each(['reset', 'silently'] as const)('W83: a replica without Redis (%s) renders what it has', async (how) => {
+it.each(['reset', 'silently'] as const)('a replica without Redis (%s) renders what it has', async (how) => {
   await using world = await World.open();
   const { renderer, render, add } = await openSite(world);
 

@@ -29,7 +29,7 @@ it('repeats a run exactly', async () => {
   expect(await runSchedule(app, 12)).toEqual(first);
 });
 
-it('W7: keeps the order after RxDB has lost its placeholders and its leader, by a search for their edits', async () => {
+it('keeps the order after RxDB has lost its placeholders and its leader, by a search for their edits', async () => {
   const mutation: Mutation = ['placeholders.ts', 'this.#hasScanned ? undefined : this.scan(null)', 'undefined'];
   const withoutSearch: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts', mutation);
 
@@ -62,7 +62,7 @@ it.each<[string, Mutation, keyof typeof stories]>([
   [
     'out of order',
     ['write-queue.ts', '(isTied ||', '(false ||'],
-    'a row overtakes the row that it needs, which is of the same millisecond (W7)',
+    'a row overtakes the row that it needs, which is of the same millisecond',
   ],
   [
     'wrong user',

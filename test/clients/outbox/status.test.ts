@@ -3,7 +3,7 @@ import { notSignedIn } from '../../../clients/connection/request-error.ts';
 import { Status } from '../../../clients/connection/status.ts';
 import { noIndexedDb } from '../../../clients/storage/database.ts';
 
-it('W35: a missing sign-in does not hide that the device cannot store', () => {
+it('a missing sign-in does not hide that the device cannot store', () => {
   const whole = new Status();
   const [ofUser, ofStorage] = [whole.part(), whole.part()];
   const codes = () => whole.get().error?.errors.map(({ extensions }) => extensions?.code);

@@ -42,7 +42,7 @@ export function describeStorage(name: string, create: () => () => DeviceStorage)
       expect(await all(open())).toEqual({ n: 40 });
     });
 
-    it('V59: makes a change of megabytes in many entries at once', async () => {
+    it('makes a change of megabytes in many entries at once', async () => {
       const storage = create()();
       const entries = Array.from({ length: 130 }, (_, at) => [`key ${at}`, String(at).padEnd(20_000)]);
       const values = Object.fromEntries(entries);

@@ -45,7 +45,7 @@ it('keeps the entries of a table without padding', async () => {
   expect(await all(storage)).toEqual({ a: 1, b: Uint8Array.of(7), c: 3 });
 });
 
-it('W56: flushes a change unless it is relaxed, and leaves the setting of the app', async () => {
+it('flushes a change unless it is relaxed, and leaves the setting of the app', async () => {
   const { database, storage } = open();
   database.exec('PRAGMA synchronous = NORMAL');
   const levels: unknown[] = [];

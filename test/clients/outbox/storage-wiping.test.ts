@@ -21,7 +21,7 @@ function open() {
   return { folder, storage };
 }
 
-it('X40: a folder has just the present values after each change, and uses its space again', async () => {
+it('a folder has just the present values after each change, and uses its space again', async () => {
   const { folder, storage } = open();
   for await (const expected of churn(storage, 1, 120)) {
     expect(await all(storage)).toEqual(Object.fromEntries(expected));
@@ -31,13 +31,13 @@ it('X40: a folder has just the present values after each change, and uses its sp
   expect(statSync(join(folder, 'values')).size).toBeLessThan(1_000_000);
 });
 
-it('X40: a folder keeps nothing of a change that fails', async () => {
+it('a folder keeps nothing of a change that fails', async () => {
   const { folder, storage } = open();
   await expect(set(storage, { a: 'secret', b: () => 2 })).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
   expect(textOfFolder(folder)).not.toContain('secret');
 });
 
-it('X40: killed processes leave whole values, and no others once the folder opens', async () => {
+it('killed processes leave whole values, and no others once the folder opens', async () => {
   const { folder, storage } = open();
   await using one = startTypeScript(script, [folder, 'folder', '1']);
   await using other = startTypeScript(script, [folder, 'folder', '2']);
@@ -48,7 +48,7 @@ it('X40: killed processes leave whole values, and no others once the folder open
   expect(await leftovers(storage, folder)).toEqual([]);
 });
 
-it('X40: a folder of the first format keeps its entries, and loses its free pages', async () => {
+it('a folder of the first format keeps its entries, and loses its free pages', async () => {
   const { folder, storage } = open();
   const former = openLmdb({ path: join(folder, 'device.mdb'), encoding: 'binary', keyEncoding: 'binary' });
   for (const value of ['secret', 'unsent']) former.putSync(Buffer.from('\0/\0a'), serialize(['a', value]));
@@ -59,13 +59,13 @@ it('X40: a folder of the first format keeps its entries, and loses its free page
   expect(textOfFolder(folder)).not.toContain('secret');
 });
 
-it('X41: the files of SQLite keep no former value, in any journal mode', async () => {
+it('the files of SQLite keep no former value, in any journal mode', async () => {
   await using child = startChild(process.execPath, [script, open().folder, 'sqlite', '1']);
   await child.said(' end');
   expect(child.lastWords).toContain('leftovers [] end');
 });
 
-it("X41: the app's settings of SQLite stay", async () => {
+it("the app's settings of SQLite stay", async () => {
   const database = newDatabase();
   database.exec('PRAGMA secure_delete = FAST; PRAGMA journal_size_limit = 99; PRAGMA busy_timeout = 7');
   const storage = sqliteStorage(drivers['expo-sqlite'](database));

@@ -46,7 +46,7 @@ it('IndexedDB opens again if the browser leaves a request unanswered, and closes
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it('W56: IndexedDB flushes a new write, and no rows', async () => {
+it('IndexedDB flushes a new write, and no rows', async () => {
   const store = new WriteStore(
     storageOf(indexedDbStorage('durable'), nobody, 'phone', new AbortController().signal),
     () => {},

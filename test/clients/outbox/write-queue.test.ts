@@ -15,7 +15,7 @@ const writeAt = (key: string, first: number, last = first, id = key): OutboxWrit
 const forbidden = new RequestError(finalErrors('FORBIDDEN', 'no'));
 const never = () => false;
 
-it('W6: passes a deferred write, but not with a write to its document', () => {
+it('passes a deferred write, but not with a write to its document', () => {
   const queue = new WriteQueue();
   const deferred: OutboxWrite = { ...writeAt('a', 1), state: 'deferred', deferral: 'fault' };
   for (const write of [writeAt('c', 3), writeAt('b', 2, 2, 'a'), deferred]) queue.set(write.key, write);
@@ -38,7 +38,7 @@ it('W18: keeps the first stamp, and leaves a write to the tab that sends it', ()
     expect(claimed(sent, 'other', now, { since: 'second' })).toMatchObject({ since: 'first' });
 });
 
-it('W7: judges every write in the end, however their edits overlap', async () => {
+it('judges every write in the end, however their edits overlap', async () => {
   const span = fc.tuple(fc.nat(12), fc.nat(6), fc.constantFrom('x', 'y', 'z'), fc.boolean());
   const property = fc.property(fc.array(span, { maxLength: 7 }), (spans) => {
     const queue = new WriteQueue();

@@ -16,7 +16,7 @@ it.each<[string, (store: WriteStore) => unknown]>([
   ],
   ['committed', (store) => store.commit(new Map([['whole', write('whole')]]))],
   ['adopted', (store) => store.adopt([write('whole')], () => undefined)],
-])('W37: learns of a %s write whose tab has ended right after the commit', async (_, change) => {
+])('learns of a %s write whose tab has ended right after the commit', async (_, change) => {
   const storage = memoryStorage();
   const staying = new WriteStore(storage, () => undefined);
   staying.put([write('part')]);

@@ -111,7 +111,7 @@ it('A mutation runs each time, although the cache has stored its result', async 
   expect((await a.ask(like, {}, headers)).data).toEqual({ updateTask: { task: { likes: 3 } } });
 });
 
-it('W83: a query that catches up passes over an older entry', async () => {
+it('a query that catches up passes over an older entry', async () => {
   await addTask('renamed');
   await getTask(a, 'renamed');
   await asAdmin('mutation { updateTask(id: "renamed", set: { title: "New" }) { __typename } }');

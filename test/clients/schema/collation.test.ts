@@ -80,7 +80,7 @@ it.each<[Name, string[]]>([
   ['phonebook', ['Mudra', 'Müller', 'Muffler']],
   ['numeric', ['room 2', 'room 10', 'Room 11']],
   ['zh', ['阿', '李', '王', '张']],
-])('Q91: orders as %s does', async (name, sorted) => {
+])('orders as %s does', async (name, sorted) => {
   const { user } = await clubOf(sorted.toSorted());
 
   expect(await listed(user, name)).toEqual(sorted);
@@ -98,7 +98,7 @@ function comparerOf(name: Name) {
       : compare(a, b) || Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
-it('Q91: pages and filters agree with Intl.Collator, with an index and without, and on a device', async () => {
+it('pages and filters agree with Intl.Collator, with an index and without, and on a device', async () => {
   const texts = fc.array(fc.oneof({ weight: 12, arbitrary: text }, long, fc.constant(null)), { minLength: 8 });
   const tests = {
     gt: (order: number) => order > 0,
@@ -243,7 +243,7 @@ describe('an index', () => {
     expect(documentsRead).toBe(0);
   });
 
-  it('Q92: has another name under another version of the tables, so that it is built again', () => {
+  it('has another name under another version of the tables, so that it is built again', () => {
     const nameOfIndex = () => checkDefinitions(collections).indexes[0];
     const before = new IndexShape(nameOfIndex()?.fields ?? []).text;
     const { icu } = process.versions;
@@ -299,7 +299,7 @@ it.each<[string, unknown]>([
   expect(() => checkDefinitions({ notes: { type: 'Note', fields: { field } } })).toThrow(message);
 });
 
-it('Q92: refuses a range of collated texts in a rule', () => {
+it('refuses a range of collated texts in a rule', () => {
   const fields = { title: t.string({ collation: 'sv' }) };
   const notes = t.collection('Note', fields, { access: { read: t.signedIn({ title: { lt: 'm' } }) } });
 

@@ -6,7 +6,7 @@ const title = (text: string) => `set: { title: "${text}" }`;
 const rivalCreation = 'upsertChart(chart: { _id: "d", ward: "w", title: "off", tags: ["off"] }) { __typename }';
 const ofRival = { ward: 'w', title: 'off', tags: { ':off': true }, lost: [] };
 
-it('H39: redoes beside an offline edit that had not seen the undo, and yields to an edit that had', async () => {
+it('redoes beside an offline edit that had not seen the undo, and yields to an edit that had', async () => {
   const { bob, admin, offline, read } = await openClinic();
   const phone = await offline();
   await phone.did(edit(title('off')));
@@ -23,7 +23,7 @@ it('H39: redoes beside an offline edit that had not seen the undo, and yields to
   expect(await read()).toMatchObject({ title: 'last', lost: [] });
 });
 
-describe.each(['before', 'after'])('H39: an offline edit that was made %s the mistake', (order) => {
+describe.each(['before', 'after'])('an offline edit that was made %s the mistake', (order) => {
   async function cross({ bob, offline }: Awaited<ReturnType<typeof openClinic>>, wrong: string, edited: string) {
     const phone = await offline();
     if (order === 'before') await phone.did(edited);
@@ -85,7 +85,7 @@ describe.each(['before', 'after'])('H39: an offline edit that was made %s the mi
       expect.soft(await read(`a${index}`), pair.join(' beside ')).toEqual(await read(`b${index}`));
   });
 
-  it("H43: meets a colleague's value that only the mistake had replaced", async () => {
+  it("meets a colleague's value that only the mistake had replaced", async () => {
     const { bob, admin, offline, read } = await openClinic();
     const phone = await offline();
     if (order === 'before') await phone.did(edit(title('off')));
@@ -123,7 +123,7 @@ describe.each(['before', 'after'])('H39: an offline edit that was made %s the mi
   });
 });
 
-describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit at %s', (place) => {
+describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('an edit at %s', (place) => {
   async function openSides(seen = 'set: { note: "second" }') {
     const isReplica = place.includes('replica');
     const clinic = await openClinic(undefined, isReplica ? 2 : 1);
@@ -161,7 +161,7 @@ describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit
   // A refresh does not tell a spoke what the hub's writers had seen.
   const formerTitles = place === 'the hub' ? [] : ['a title', 'no title'];
 
-  it.each(formerTitles)('H43: over %s meets an older value that only the mistake had replaced', async (former) => {
+  it.each(formerTitles)('over %s meets an older value that only the mistake had replaced', async (former) => {
     const { ann, bob, heal, read } = await openSides(former === 'no title' ? 'remove: [title]' : undefined);
     await bob.did(edit(title('second')));
     const mistake = await bob.did(edit(title('mistake')));
@@ -195,7 +195,7 @@ describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit
   });
 });
 
-it('H20: yields to a device that had seen the mistake', async () => {
+it('yields to a device that had seen the mistake', async () => {
   const { bob, offline, read } = await openClinic();
   const mistake = await bob.did(edit('set: { title: "mistake" }, remove: [tags]'));
   const phone = await offline();
@@ -208,7 +208,7 @@ it('H20: yields to a device that had seen the mistake', async () => {
   expect(await read()).toEqual(mended);
 });
 
-it('H27, H29: judges the value that the undo uncovers', async () => {
+it('judges the value that the undo uncovers', async () => {
   const { bob, admin, offline } = await openClinic();
   await admin.did(
     `upsertSeat(seat: { ward: "other", user: "ann" }) { __typename } d: ${create('d')} e: ${create('e')}`,

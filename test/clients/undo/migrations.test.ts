@@ -24,7 +24,7 @@ const charts = t.collection(
 describe.each([
   ['the command', (id: string) => `migrateDocuments(collection: "charts", ids: ["${id}"]) { _id }`],
   ['a write of another field', (id: string) => edit('increment: { visits: 1 }', id)],
-])('H42: after a migration by %s', (_, migration) => {
+])('after a migration by %s', (_, migration) => {
   it('an undo leaves what a twin without the mistake has, and a redo the migrated mistake', async () => {
     const { site, bob, admin, read } = await openClinic();
     await bob.did(create('twin'));
@@ -43,7 +43,7 @@ describe.each([
   });
 });
 
-it("H42: a migrated creation goes, and a person's edit of a migrated value stays", async () => {
+it("a migrated creation goes, and a person's edit of a migrated value stays", async () => {
   const { site, ann, bob, admin, read } = await openClinic();
   const mistake = await bob.did(`${create('d')} d: ${edit('set: { note: "x" }', 'd')} ${edit('set: { title: "x " }')}`);
   await site.deploy({ collections: t.defineCollections({ ...collections, charts }, options) });

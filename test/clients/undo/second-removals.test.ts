@@ -10,7 +10,7 @@ const ofAll = 'removeCharts(where: { title: { eq: "first" } }) { __typename }';
 it.each([
   ['id', byId],
   ['filter', byFilter],
-])('V33: a queued removal by %s outlasts the undo of another removal', async (_, removal) => {
+])('a queued removal by %s outlasts the undo of another removal', async (_, removal) => {
   const { bob, offline, read } = await openClinic();
   await bob.did(create('d'));
   const phone = await offline();
@@ -25,7 +25,7 @@ it.each([
   expect(await read('d')).toMatchObject({ title: 'first' });
 });
 
-it('V33: the second removal of a device at a spoke counts at the hub', async () => {
+it('the second removal of a device at a spoke counts at the hub', async () => {
   const { world, site, bob, offline, read } = await openClinic();
   const spoke = await site.openSpoke('branch', { kind: 'branch' });
   await world.settled();
@@ -40,7 +40,7 @@ it('V33: the second removal of a device at a spoke counts at the hub', async () 
   expect(await read()).toBeUndefined();
 });
 
-it('V33: beforeCommit does not judge a second removal', async () => {
+it('beforeCommit does not judge a second removal', async () => {
   const beforeCommit = vi.fn(() => undefined);
   const charts = t.collection('Chart', chartFields, { access: all(member), beforeCommit });
   const { bob, offline } = await openClinic(t.defineCollections({ ...collections, charts }, options));
@@ -54,7 +54,7 @@ it('V33: beforeCommit does not judge a second removal', async () => {
   expect(beforeCommit).not.toHaveBeenCalled();
 });
 
-it('V33: a user who may not remove a document cannot keep it from returning', async () => {
+it('a user who may not remove a document cannot keep it from returning', async () => {
   const access = { ...all(member), remove: t.role('doctor') };
   const charts = t.collection('Chart', chartFields, { access });
   const { admin, offline, read } = await openClinic(t.defineCollections({ ...collections, charts }, options));

@@ -42,7 +42,7 @@ const definitions = t.defineCollections(
   },
 );
 
-it("H40: a creation goes with a sink's hidden field, and a redo brings back both", async () => {
+it("a creation goes with a sink's hidden field, and a redo brings back both", async () => {
   const { bob, read } = await openClinic(definitions);
   const before = await read();
   const mistake = await bob.did(`${create('billed')} ${edit('increment: { visits: 1 }')}`);
@@ -54,7 +54,7 @@ it("H40: a creation goes with a sink's hidden field, and a redo brings back both
   expect(await read('billed')).toMatchObject({ billed: true });
 });
 
-it("H40: a sink's value gives way, its increments stay, and a person's edit still counts", async () => {
+it("a sink's value gives way, its increments stay, and a person's edit still counts", async () => {
   const { ann, bob, read } = await openClinic(definitions);
   const first = await bob.did(edit('set: { title: "one!" }, increment: { visits: 10 }'));
   const second = await bob.did(edit('set: { title: "two!" }'));
@@ -65,7 +65,7 @@ it("H40: a sink's value gives way, its increments stay, and a person's edit stil
   expect(await read()).toMatchObject({ title: 'first', visits: 3, lost: [] });
 });
 
-it("H31, H40: a spoke's undo of a creation takes the field that the hub's sink has set meanwhile", async () => {
+it("a spoke's undo of a creation takes the field that the hub's sink has set meanwhile", async () => {
   const { world, site, read } = await openClinic(definitions);
   const spoke = await site.openSpoke('branch-1', { kind: 'branch' });
   await world.settled();
@@ -83,7 +83,7 @@ it("H31, H40: a spoke's undo of a creation takes the field that the hub's sink h
   expect((await bob.post('{ chart(id: "late") { _id } }')).data).toEqual({ chart: null });
 });
 
-it('H39, H40: an offline edit stays, also if the sink has overwritten its conflict', async () => {
+it('an offline edit stays, also if the sink has overwritten its conflict', async () => {
   const { bob, offline, read } = await openClinic(definitions);
   const phone = await offline();
   await phone.did(edit('set: { title: "off" }'));
@@ -95,7 +95,7 @@ it('H39, H40: an offline edit stays, also if the sink has overwritten its confli
   expect(await read()).toMatchObject({ title: 'off', lost: [] });
 });
 
-it("H41: a sink's references follow onRemove, unseen by the user, and come back with a redo", async () => {
+it("a sink's references follow onRemove, unseen by the user, and come back with a redo", async () => {
   const { bob, read } = await openClinic(definitions);
   const shown = async () => [
     await read('noticed'),
@@ -120,7 +120,7 @@ it("H41: a sink's references follow onRemove, unseen by the user, and come back 
 it.each([
   'updateNotice(id: "n", set: { user: "ann" }) { __typename }',
   'upsertReceipt(receipt: { notice: "n", user: "ann" }) { __typename }',
-])("H41: a sink's dependent keeps its parent after a person's %s", async (fields) => {
+])("a sink's dependent keeps its parent after a person's %s", async (fields) => {
   const { ann, bob, read } = await openClinic(definitions);
   const mistake = await bob.did(create('noticed'));
   await ann.did(fields);
@@ -129,7 +129,7 @@ it.each([
   expect([await read('r', 'receipts'), await read()]).toMatchObject([{ notice: 'n' }, { follows: 'noticed' }]);
 });
 
-it("H41: removes no person's document that a sink has made a dependent", async () => {
+it("removes no person's document that a sink has made a dependent", async () => {
   const { ann, bob } = await openClinic(definitions);
   await ann.did('upsertNotice(notice: { _id: "old", user: "ann" }) { __typename }');
 

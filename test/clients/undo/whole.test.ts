@@ -5,7 +5,7 @@ import { create, edit, openClinic, personAt } from './clinic.ts';
 const whole = 'whole: true';
 const admission = `${create('d')} ${edit('increment: { visits: 1 }')}`;
 
-it('H44: writes nothing while a part would be skipped, and all once the cause is gone', async () => {
+it('writes nothing while a part would be skipped, and all once the cause is gone', async () => {
   const { ann, bob, read } = await openClinic();
   const before = await read();
   const mistake = await bob.did(admission);
@@ -19,7 +19,7 @@ it('H44: writes nothing while a part would be skipped, and all once the cause is
   expect([await read(), await read('d')]).toEqual([before, undefined]);
 });
 
-it('H30, H44: is refused if the part is hidden or erased', async () => {
+it('is refused if the part is hidden or erased', async () => {
   const { bob, admin, read } = await openClinic();
   await admin.did('upsertChart(chart: { _id: "hidden", ward: "other", follows: "c" }) { __typename }');
   const mistake = await bob.did('removeChart(id: "c") { __typename }');
@@ -32,7 +32,7 @@ it('H30, H44: is refused if the part is hidden or erased', async () => {
   expect(await read()).toBeUndefined();
 });
 
-it('H44: is left to the hub if the hub might keep a document', async () => {
+it('is left to the hub if the hub might keep a document', async () => {
   const { world, site, bob } = await openClinic();
   const spoke = await site.openSpoke('branch-1', { kind: 'branch' });
   await world.settled();
@@ -42,7 +42,7 @@ it('H44: is left to the hub if the hub might keep a document', async () => {
   expect([await atSpoke.undo(mistake, whole), await bob.undo(mistake, whole)]).toEqual(['UNDO_UNAVAILABLE', [2]]);
 });
 
-it('H44: cannot be asked for a part', async () => {
+it('cannot be asked for a part', async () => {
   const { admin } = await openClinic();
 
   const { errors } = await admin.post(

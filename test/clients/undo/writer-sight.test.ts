@@ -33,7 +33,7 @@ async function openSides(place: string) {
 }
 
 describe.each(['a spoke', 'a replica that is cut off'])('a device of %s', (place) => {
-  it.each(['the mistake', 'the original'])('V29, H45: removes a restored field if it saw %s', async (seen) => {
+  it.each(['the mistake', 'the original'])('V29: removes a restored field if it saw %s', async (seen) => {
     const { bob, far, offline, cut, heal, read } = await openSides(place);
     const early = seen === 'the original' ? await offline(far) : undefined;
     const mistake = await bob.did(noNote);
@@ -48,7 +48,7 @@ describe.each(['a spoke', 'a replica that is cut off'])('a device of %s', (place
     expect(await read()).toBeUndefined();
   });
 
-  it('H45: removes no restored value that it never got', async () => {
+  it('removes no restored value that it never got', async () => {
     const { bob, far, offline, cut, heal, read } = await openSides(place);
     const phone = await offline(far);
     await bob.did(note('unseen'));
@@ -62,7 +62,7 @@ describe.each(['a spoke', 'a replica that is cut off'])('a device of %s', (place
     expect(await read()).toEqual({ note: 'unseen', lost: [] });
   });
 
-  it.each([[[]], [['unseen']]])('H45: is in conflict with %j after the undo', async (lost) => {
+  it.each([[[]], [['unseen']]])('is in conflict with %j after the undo', async (lost) => {
     const { bob, far, offline, cut, heal, read } = await openSides(place);
     const phone = await offline(far);
     await cut();
@@ -77,7 +77,7 @@ describe.each(['a spoke', 'a replica that is cut off'])('a device of %s', (place
   });
 });
 
-it.each([[[]], [['unseen']]])("H45: a spoke's own undo leaves its device in conflict with %j", async (lost) => {
+it.each([[[]], [['unseen']]])("a spoke's own undo leaves its device in conflict with %j", async (lost) => {
   const { world, far, offline, read } = await openSides('a spoke');
   const bob = await personAt(far, 'bob');
   const phone = await offline(far);
@@ -91,7 +91,7 @@ it.each([[[]], [['unseen']]])("H45: a spoke's own undo leaves its device in conf
   expect(await read()).toMatchObject({ note: 'off', lost });
 });
 
-it("H46: a spoke says that it cannot tell what the hub's writer had seen", async () => {
+it("a spoke says that it cannot tell what the hub's writer had seen", async () => {
   const { ann, far, cut, heal, read } = await openSides('a spoke');
   const bob = await personAt(far, 'bob');
   await cut();
@@ -105,7 +105,7 @@ it("H46: a spoke says that it cannot tell what the hub's writer had seen", async
   expect(await read()).toMatchObject({ note: 'off', lost: [] });
 });
 
-it('H46: says that it cannot tell what a replica had seen that wrote at the same moment', async () => {
+it('says that it cannot tell what a replica had seen that wrote at the same moment', async () => {
   const { bob, far } = await openSides('a replica');
   const ann = await personAt(far, 'ann');
   // Ann's write must be the later one in the log, as an earlier one has certainly not seen the mistake.
@@ -118,7 +118,7 @@ it('H46: says that it cannot tell what a replica had seen that wrote at the same
 it.each([
   { between: undoLimits.versionsWithOriginals - 1, answer: [1], shown: 'seen' },
   { between: undoLimits.versionsWithOriginals, answer: [1, 'c note UNCERTAIN'], shown: undefined },
-])('H46: answers $answer for an edit $between versions after a missed removal', async ({ between, answer, shown }) => {
+])('answers $answer for an edit $between versions after a missed removal', async ({ between, answer, shown }) => {
   const { bob, admin, offline, read } = await openClinic();
   await bob.did(note('seen'));
   const phone = await offline();

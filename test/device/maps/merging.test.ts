@@ -105,7 +105,7 @@ describe.each(stories)('%s', (_, one, other, merged) => {
   });
 });
 
-it('M33: a new number becomes a conflict if the server cannot tell own increments from unseen ones', async () => {
+it('a new number becomes a conflict if the server cannot tell own increments from unseen ones', async () => {
   await using world = await World.open();
   const { ask, openPhone } = await openShop(world);
   const { device, client } = await openPhone('bob');

@@ -12,15 +12,20 @@ export const ofEarlier: readonly Mutation[] = [
     change('M30', 'an earlier write leaves no client in its stamps', '?? earlier.client', ''),
   ]),
   ...inFile('replica/crdt/seen-part.ts', [
-    change('M31', 'an earlier write names unseen dots', '!isAmong(kept, dot) || isAmong(surplus, dot)', 'true'),
+    change('seen part', 'an earlier write names unseen dots', '!isAmong(kept, dot) || isAmong(surplus, dot)', 'true'),
     change(
-      'M32',
+      'seen part',
       'an earlier write is drafted against the whole document',
       'this.#part ? this.#part.root : whole',
       'whole',
     ),
-    change('M33', 'an earlier write resets unseen increments', '{ ...floor, up: then.up, down: then.down }', 'floor'),
-    change('M34', 'an earlier write adds siblings without end', 'most <= documentLimits.siblings', 'true'),
-    change('M34', 'an earlier write is refused for presence alone', 'isAmong(surplus, dot)', 'false'),
+    change(
+      'seen part',
+      'an earlier write resets unseen increments',
+      '{ ...floor, up: then.up, down: then.down }',
+      'floor',
+    ),
+    change('siblings', 'an earlier write adds siblings without end', 'most <= documentLimits.siblings', 'true'),
+    change('siblings', 'an earlier write is refused for presence alone', 'isAmong(surplus, dot)', 'false'),
   ]),
 ];

@@ -4,85 +4,85 @@ import { inFile, type Mutation } from '../mutation.ts';
 export const ofOperations: readonly Mutation[] = [
   ...inFile('replica/crdt/apply.ts', [
     {
-      rule: 'M3',
+      rule: 'assign',
       what: '`assign` drops nothing below the node',
       find: 'own), edit.dropMap(node.map), hideCounter(node, edit)',
       replacement: 'own), node.map, hideCounter(node, edit)',
     },
     {
-      rule: 'M3',
+      rule: 'assign',
       what: '`assign` leaves the counter visible',
       find: 'edit.dropMap(node.map), hideCounter(node, edit)',
       replacement: 'edit.dropMap(node.map), node.counter',
     },
     {
-      rule: 'M3',
+      rule: 'assign',
       what: '`assign` drops the hidden base and cells',
       find: 'edit.dropMap(node.map), hideCounter(node, edit)',
       replacement: 'edit.dropMap(node.map), undefined',
     },
     {
-      rule: 'M3',
+      rule: 'assign',
       what: '`assign` drops siblings that its writer had not seen',
       find: 'nodeOf(replaceEntries(node.registers, edit.writer, own), edit.dropMap',
       replacement: 'nodeOf([own], edit.dropMap',
     },
     {
-      rule: 'M3',
+      rule: 'assign',
       what: '`assign` drops a single register that its writer had not seen',
       find: 'if (node === emptyNode || (node instanceof RegisterNode && edit.writer.covers(node.stamp))) return own;',
       replacement: 'if (node === emptyNode || node instanceof RegisterNode) return own;',
     },
     {
-      rule: 'M4',
+      rule: 'makeMap',
       what: '`makeMap` keeps registers that its writer had seen',
       find: 'const registers = dropEntries(node.registers, edit.writer);',
       replacement: 'const { registers } = node;',
     },
     {
-      rule: 'M4',
+      rule: 'makeMap',
       what: '`makeMap` drops presence that its writer had not seen',
       find: 'replaceStamps(node.map?.presence ?? [], edit.writer, edit.stamp(isDefault))',
       replacement: '[edit.stamp(isDefault)]',
     },
     {
-      rule: 'M4',
+      rule: 'makeMap',
       what: '`makeMap` leaves a counter visible that its writer had seen',
       find: 'edit.withPresence(node.map, presence), hideCounter(node, edit)',
       replacement: 'edit.withPresence(node.map, presence), node.counter',
     },
     {
-      rule: 'M5',
+      rule: 'makeCounter',
       what: '`makeCounter` keeps registers that its writer had seen',
       find: 'return nodeOf(dropEntries(node.registers, edit.writer), node.map, {',
       replacement: 'return nodeOf(node.registers, node.map, {',
     },
     {
-      rule: 'M5',
+      rule: 'makeCounter',
       what: '`makeCounter` keeps a base that its writer had seen',
       find: 'replaceEntries(bases, edit.writer, { stamp, value: base })',
       replacement: '(bases.length > 0 ? bases : [{ stamp, value: base }])',
     },
     {
-      rule: 'M5',
+      rule: 'makeCounter',
       what: '`makeCounter` drops a base that its writer had not seen',
       find: 'replaceEntries(bases, edit.writer, { stamp, value: base })',
       replacement: '[{ stamp, value: base }]',
     },
     {
-      rule: 'M5',
+      rule: 'makeCounter',
       what: '`makeCounter` without a base drops the hidden base',
       find: 'bases: base === undefined ? bases :',
       replacement: 'bases: base === undefined ? [] :',
     },
     {
-      rule: 'M6',
+      rule: 'increment',
       what: '`increment` adds no presence of its own beside another',
       find: 'presence: replaceStamps(presence, edit.writer, edit.stamp(isDefault)),',
       replacement: 'presence: presence.length > 0 ? presence : [edit.stamp(isDefault)],',
     },
     {
-      rule: 'M6',
+      rule: 'increment',
       what: 'a further increment drops presence that its writer had not seen',
       find: 'isOwn && edit.writer.covers(node) &&',
       replacement: 'isOwn &&',
@@ -96,13 +96,13 @@ export const ofOperations: readonly Mutation[] = [
   ]),
   ...inFile('replica/crdt/counter.ts', [
     {
-      rule: 'M6',
+      rule: 'increment',
       what: 'a cell that comes back counts the removed amount again',
       find: 'upFloor: before.up, downFloor: before.down };',
       replacement: 'upFloor: 0, downFloor: 0 };',
     },
     {
-      rule: 'M6',
+      rule: 'increment',
       what: 'a cell takes the latest total instead of the maximum',
       find: 'up: Math.max(from.up, after.up),',
       replacement: 'up: after.up,',
@@ -132,25 +132,25 @@ export const ofOperations: readonly Mutation[] = [
       replacement: 'return [cell];',
     },
     {
-      rule: 'M12',
+      rule: 'counter value',
       what: 'cells are summed from the highest origin down',
       find: 'if (a.origin !== b.origin) return a.origin < b.origin ? -1 : 1;',
       replacement: 'if (a.origin !== b.origin) return a.origin < b.origin ? 1 : -1;',
     },
     {
-      rule: 'M12',
+      rule: 'counter value',
       what: 'births are ordered as text',
       find: 'return a.birth - b.birth;',
       replacement: 'return a.birth === b.birth ? 0 : String(a.birth) < String(b.birth) ? -1 : 1;',
     },
     {
-      rule: 'M12',
+      rule: 'counter value',
       what: 'a counter becomes infinite',
       find: 'Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE);',
       replacement: 'value;',
     },
     {
-      rule: 'M12',
+      rule: 'counter value',
       what: 'the oldest base counts',
       find: 'bases[0]?.value',
       replacement: 'bases.at(-1)?.value',
@@ -158,7 +158,7 @@ export const ofOperations: readonly Mutation[] = [
   ]),
   ...inFile('replica/crdt/counting.ts', [
     {
-      rule: 'M21',
+      rule: 'writes',
       what: 'an origin increments its oldest cell',
       find: 'admitting.findLast((one) => holdsExactly',
       replacement: 'admitting.find((one) => holdsExactly',
@@ -166,13 +166,13 @@ export const ofOperations: readonly Mutation[] = [
   ]),
   ...inFile('replica/crdt/tree.ts', [
     {
-      rule: 'M6',
+      rule: 'increment',
       what: 'a counter whose only cell comes back counts the removed amount again',
       find: 'upFloor: before.up,\n      downFloor: before.down,',
       replacement: 'upFloor: 0,\n      downFloor: 0,',
     },
     {
-      rule: 'M6',
+      rule: 'increment',
       what: 'an increment of a counter’s only cell loses its floors',
       find: 'up: Math.max(this.up, up),\n      down: Math.max(this.down, down),\n      upFloor,\n      downFloor,',
       replacement:

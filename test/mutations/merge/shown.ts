@@ -4,19 +4,19 @@ import { inFile, type Mutation } from '../mutation.ts';
 export const ofShown: readonly Mutation[] = [
   ...inFile('replica/crdt/node.ts', [
     {
-      rule: 'M9',
+      rule: 'shown type',
       what: 'a counter is shown before a map',
       find: "if (mapIsReal(map)) return 'MAP';\n    return counterIsReal(counter) ? 'COUNTER' : 'REGISTER';",
       replacement: "if (counterIsReal(counter)) return 'COUNTER';\n    return mapIsReal(map) ? 'MAP' : 'REGISTER';",
     },
     {
-      rule: 'M9',
+      rule: 'shown type',
       what: 'a register is shown before a counter',
       find: "return counterIsReal(counter) ? 'COUNTER' : 'REGISTER';",
       replacement: "return registersAreReal(registers) ? 'REGISTER' : 'COUNTER';",
     },
     {
-      rule: 'M12',
+      rule: 'counter value',
       what: 'a hidden counter is live',
       find: 'counter !== undefined && counter.presence.length > 0;',
       replacement: 'counter !== undefined;',
@@ -34,7 +34,7 @@ export const ofShown: readonly Mutation[] = [
       replacement: 'map.isUsual || (map',
     },
     {
-      rule: 'M16',
+      rule: 'M13',
       what: 'empty maps remain after a removal',
       find: 'const keptMap = map && (map.hasPresence || map.size > 0) ? map : undefined;',
       replacement: 'const keptMap = map;',
@@ -42,19 +42,19 @@ export const ofShown: readonly Mutation[] = [
   ]),
   ...inFile('replica/crdt/document.ts', [
     {
-      rule: 'M10',
+      rule: 'conflicts',
       what: 'equal values are in conflict',
       find: 'if (values.some((other) => equalValues(other, value))) continue;',
       replacement: '',
     },
     {
-      rule: 'M10',
+      rule: 'conflicts',
       what: 'losing siblings are not listed',
       find: 'Math.min(registers.length, 2) > 1',
       replacement: 'Math.min(registers.length, 1) > 1',
     },
     {
-      rule: 'M10',
+      rule: 'conflicts',
       what: 'the shown value is not listed first',
       find: 'return [...variants.filter(({ type }) => type === shown), ...variants.filter(({ type }) => type !== shown)];',
       replacement: 'return variants;',
@@ -66,7 +66,7 @@ export const ofShown: readonly Mutation[] = [
       replacement: 'return state !== undefined;',
     },
     {
-      rule: 'M14',
+      rule: 'updatedAt',
       what: 'hidden bases set the time of a document',
       find: 'if (counterIsLive(counter)) stampsInCounter(counter, found);',
       replacement: 'if (counter) stampsInCounter(counter, found);',
@@ -86,49 +86,49 @@ export const ofShown: readonly Mutation[] = [
       replacement: 'floorsOf(node, path, false)',
     },
     {
-      rule: 'M17',
+      rule: 'ancestors',
       what: 'a write below null is refused',
       find: '(shownValue(node) ?? null) !== null',
       replacement: 'shownValue(node) !== undefined',
     },
     {
-      rule: 'M18',
+      rule: 'set',
       what: '`set` of a map merges into the existing value',
       find: "this.#clear(path, node, 'map');\n      this.#upsertObject",
       replacement: 'this.#upsertObject',
     },
     {
-      rule: 'M19',
+      rule: 'upsert',
       what: 'an upsert of an empty object over a map writes nothing',
       find: 'if (!isMap || keys.length === 0) this.#apply',
       replacement: 'if (!isMap) this.#apply',
     },
     {
-      rule: 'M19',
+      rule: 'upsert',
       what: 'INSERT_IF_ABSENT writes to an existing document',
       find: "if ((isDefault || strategy === 'INSERT_IF_ABSENT') && !isAbsent) return;",
       replacement: 'if (isDefault && !isAbsent) return;',
     },
     {
-      rule: 'M20',
+      rule: 'upsert',
       what: 'an upsert of a document that was read turns its counters into numbers',
       find: "if (type === 'COUNTER') {",
       replacement: 'if (path.length === 0) {',
     },
     {
-      rule: 'M20',
+      rule: 'upsert',
       what: 'a defined counter begins as a number',
       find: 'if (type === undefined && options.isCounter(path)) this.#makeCounter(path, value, options.isDefault);',
       replacement: 'if (path.length === 0) this.#makeCounter(path, value, options.isDefault);',
     },
     {
-      rule: 'M21',
+      rule: 'writes',
       what: 'a hidden counter comes back with the number as an additional base',
       find: 'const isHidden = node?.counter !== undefined && !counterIsLive(node.counter);',
       replacement: 'const isHidden = false;',
     },
     {
-      rule: 'M21',
+      rule: 'writes',
       what: 'every increment creates a cell, with the totals of the previous one',
       find: 'birth: count.birth,',
       replacement: 'birth: number,',
@@ -136,7 +136,7 @@ export const ofShown: readonly Mutation[] = [
   ]),
   ...inFile('replica/crdt/write-checks.ts', [
     {
-      rule: 'M22',
+      rule: 'paths',
       what: '_id can be written',
       find: "if (path[0] === '_id') throw new IdImmutableError(argument);",
       replacement: '',
@@ -144,13 +144,13 @@ export const ofShown: readonly Mutation[] = [
   ]),
   ...inFile('replica/crdt/clock.ts', [
     {
-      rule: 'M24',
+      rule: 'clock',
       what: 'the clock goes back with the machine',
       find: 'Math.max(this.last + 1, this.#now() * counterRange)',
       replacement: 'this.#now() * counterRange',
     },
     {
-      rule: 'M24',
+      rule: 'clock',
       what: 'a remote clock that is far ahead advances this one',
       find: 'if (millisecondsOf(time) > this.#now() + this.#maximumDriftMilliseconds) return false;',
       replacement: '',

@@ -4,7 +4,7 @@ import { inFile, type Mutation } from '../mutation.ts';
 export const ofBucket: readonly Mutation[] = [
   ...inFile('replica/sync/snapshots/changed-ranges.ts', [
     {
-      rule: 'N2',
+      rule: 'reuse',
       what: 'a chunk is named again although its range has changed',
       find: 'if (range && position > range.row.label) range.isChanged = true;',
       replacement: '',
@@ -12,19 +12,19 @@ export const ofBucket: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/snapshots/write-to-bucket.ts', [
     {
-      rule: 'N2',
+      rule: 'reuse',
       what: 'each generation writes all chunks',
       find: 'isChanged: !isThere(row)',
       replacement: 'isChanged: true',
     },
     {
-      rule: 'N1',
+      rule: 'N3',
       what: 'a generation is named before the bucket has all of it',
       find: 'await puts.all();',
       replacement: '',
     },
     {
-      rule: 'N11',
+      rule: 'reuse',
       what: 'a chunk that is gone is named again',
       find: 'base.objects.get(chunkKey(begin.log, row))?.bytes === row.bytes',
       replacement: 'true',
@@ -38,7 +38,7 @@ export const ofBucket: readonly Mutation[] = [
       replacement: '',
     },
     {
-      rule: 'N9',
+      rule: 'log bound',
       what: 'the log has no bound on its first day',
       find: 'snapshots.trim(upTo, name, head, isTooLong)',
       replacement: 'snapshots.trim(upTo, name, head)',
@@ -46,7 +46,7 @@ export const ofBucket: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/snapshots/places.ts', [
     {
-      rule: 'N4',
+      rule: 'moves',
       what: 'the snapshots move while a replica lacks the setting',
       find: 'return peers.allStoreIn(wanted?.address)',
       replacement: 'return true',
@@ -60,13 +60,13 @@ export const ofBucket: readonly Mutation[] = [
       replacement: 'for (const row of rows) if (row.generation === name) needed.add(chunkKey(log, row));',
     },
     {
-      rule: 'N8',
+      rule: 'N7',
       what: 'the generations of a closed log are deleted at once',
       find: 'now - at >= bucketLimits.closedLogMilliseconds',
       replacement: 'now >= at',
     },
     {
-      rule: 'N8',
+      rule: 'N7',
       what: 'the generations of another site are deleted',
       find: 'isClosed(log) || neverBegan(log)',
       replacement: 'true',
@@ -84,7 +84,7 @@ export const ofBucket: readonly Mutation[] = [
       replacement: '',
     },
     {
-      rule: 'N5',
+      rule: 'object keys',
       what: 'a key of another shape is deleted',
       find: 'own !== undefined && ended.has(own)',
       replacement: 'own === undefined || ended.has(own)',
@@ -92,7 +92,7 @@ export const ofBucket: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/snapshots/renewing.ts', [
     {
-      rule: 'N6',
+      rule: 'lease',
       what: 'the lease is not renewed while the bucket is slow',
       find: 'while (!(await endsSoon())) await renew();',
       replacement: 'while (!(await endsSoon()));',
@@ -100,7 +100,7 @@ export const ofBucket: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/healing/heal.ts', [
     {
-      rule: 'N10',
+      rule: 'healing',
       what: 'a site of any size heals into Redis while the bucket is away',
       find: 'if (bytes > mostBytes) {',
       replacement: 'if (false) {',

@@ -126,13 +126,13 @@ export const ofFollowing: readonly Mutation[] = [
       replacement: '',
     },
     {
-      rule: 'P49',
+      rule: 'journal',
       what: 'a hidden transaction stays hidden after its causal context has arrived',
       find: '    for (const transaction of own.reveal(state.prefix.origins)) state.journal(transaction, false);\n',
       replacement: '',
     },
     {
-      rule: 'P1',
+      rule: 'chain hash',
       what: 'the head does not move',
       find: '    state.prefix.advance(entry);\n',
       replacement: '',

@@ -109,7 +109,7 @@ export const ofLink: readonly Mutation[] = [
       replacement: "notTaken: ['never', 'unsent', 'unsent'",
     },
     {
-      rule: 'P49',
+      rule: 'journal',
       what: 'a transaction that a new history may lack stays visible',
       find: "hidden: ['never', 'never', 'never', 'never', 'hidden'",
       replacement: "hidden: ['never', 'never', 'never', 'never', 'journaled'",

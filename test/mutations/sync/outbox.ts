@@ -4,19 +4,19 @@ import { inFile, type Mutation } from '../mutation.ts';
 export const ofOutbox: readonly Mutation[] = [
   ...inFile('replica/sync/outbox/unsent.ts', [
     {
-      rule: 'P49',
+      rule: 'journal',
       what: 'a hidden transaction is shown although the previous one is missing',
       find: '!isHere(origin, numberBefore) ||',
       replacement: '',
     },
     {
-      rule: 'P49',
+      rule: 'journal',
       what: 'a hidden transaction is shown although another origin’s, which it saw, is missing',
       find: ' || ![...others].every(([name, at]) => isHere(name, at))',
       replacement: '',
     },
     {
-      rule: 'P49',
+      rule: 'journal',
       what: 'a revealed transaction does not count for those after it',
       find: '      this.#hiddenCount -= 1;\n      this.#journaledNumbers.set(origin, number);',
       replacement: '      this.#hiddenCount -= 1;',

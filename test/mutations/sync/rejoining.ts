@@ -4,37 +4,37 @@ import { inFile, type Mutation } from '../mutation.ts';
 export const ofRejoining: readonly Mutation[] = [
   ...inFile('replica/sync/healing/rejoin.ts', [
     {
-      rule: 'P31',
+      rule: 'reload',
       what: 'the log is still followed while a state is loaded',
       find: '    this.#options.host.pause(',
       replacement: '    void (',
     },
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'a replica heals before others could announce that they may',
       find: 'round < heartbeatsToNotice || !isTurn',
       replacement: '!isTurn',
     },
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'a replica heals although there is a better candidate',
       find: 'const isTurn = isFurthest(peers.ownCandidate, peers.healers()) ||',
       replacement: 'const isTurn = true ||',
     },
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'a replica waits for ever for a better candidate',
       find: ' || round > heartbeatsToNotice + heartbeatsToHeal',
       replacement: '',
     },
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'the heartbeat does not announce that a replica may heal',
       find: "    this.mayHeal = decision === 'heal';\n",
       replacement: '',
     },
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'the heartbeat still announces that a replica may heal after it has rejoined',
       find: '    this.mayHeal = false;\n',
       replacement: '',
@@ -52,13 +52,13 @@ export const ofRejoining: readonly Mutation[] = [
       replacement: '    host.stopped(problem);\n    return true;\n  }\n\n  async #sharedBeginning',
     },
     {
-      rule: 'P31',
+      rule: 'reload',
       what: 'documents that only the former state had stay visible',
       find: '  for (const key of before.keys()) if (!after.state(...key)) yield key;\n',
       replacement: '',
     },
     {
-      rule: 'P31',
+      rule: 'reload',
       what: 'documents that both states have count as equal, whatever they show',
       find: '    if (!isSame) changed.push([collection, id]);',
       replacement: '    if (!one || !other) changed.push([collection, id]);',
@@ -77,7 +77,7 @@ export const ofRejoining: readonly Mutation[] = [
         '        if (await attempt(round)) return;\n      } catch (error) {\n        if (error instanceof LogUnavailableError) return;\n',
     },
     {
-      rule: 'P63',
+      rule: 'repair',
       what: 'a snapshot that ends before the entry that does not decode is loaded',
       find: 'if (begin?.log !== head.log || begin.position <= head.position) {',
       replacement: 'if (begin?.log !== head.log) {',
@@ -85,25 +85,25 @@ export const ofRejoining: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/healing/heal.ts', [
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'a replica heals without the lease',
       find: "  if (!(await snapshots.takeLease('heal', lease, leaseMilliseconds))) return 'not now';\n",
       replacement: "  await snapshots.takeLease('heal', lease, leaseMilliseconds);\n",
     },
     {
-      rule: 'P45',
+      rule: 'election',
       what: 'the leases are not released',
       find: "    for (const kind of ['snapshot', 'heal'] as const)\n      await snapshots.releaseLease",
       replacement: "    for (const kind of [] as ('snapshot' | 'heal')[])\n      await snapshots.releaseLease",
     },
     {
-      rule: 'P46',
+      rule: 'P47',
       what: 'the entries of the current log are not appended to the new one',
       find: 'while (this.#there) {',
       replacement: 'while (false) {',
     },
     {
-      rule: 'P43',
+      rule: 'closed logs',
       what: 'the new log does not say that it grew from another',
       find: 'const log = newGrownLogId(parts.random);',
       replacement: "const log = newGrownLogId(parts.random).replace('-grown', '');",
@@ -111,7 +111,7 @@ export const ofRejoining: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/snapshots/write-chunks.ts', [
     {
-      rule: 'P21',
+      rule: 'deletion',
       what: 'the new generation is not listed',
       find: 'const listed = await snapshots.list(',
       replacement: 'const listed = ((..._: unknown[]) => [])(',
@@ -155,19 +155,19 @@ export const ofRejoining: readonly Mutation[] = [
       replacement: 'if (delta.origin !== origin)',
     },
     {
-      rule: 'P51',
+      rule: 'origins',
       what: 'an origin is continued although the log refuses the claim',
       find: '    if (claimed) return { origin: clean.origin, secret };\n',
       replacement: '    return { origin: clean.origin, secret };\n',
     },
     {
-      rule: 'P51',
+      rule: 'origins',
       what: 'an origin is continued under another name',
       find: 'if (clean?.origin.slice(0, -originSuffixCharacters) === name) {',
       replacement: 'if (clean !== undefined) {',
     },
     {
-      rule: 'P51',
+      rule: 'origins',
       what: 'the clean mark is used up while the site does not answer',
       find: '  if (!isReached) return { origin: fresh, secret };\n  const clean = await journal?.takeCleanMark();\n',
       replacement:

@@ -68,9 +68,9 @@ const factsOf = (log: string, deltas: readonly Delta[]): EntryFacts => ({
   count: deltas.length,
 });
 
-/** The example bytes in docs/internals/codec.md under a heading. */
+/** The example bytes in docs/internals/formats.md under a heading. */
 function documented(heading: string): Buffer {
-  const text = readFileSync(new URL('../../../docs/internals/codec.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../../docs/internals/formats.md', import.meta.url), 'utf8');
   const lines = text.slice(text.indexOf(heading)).split('\n');
   const first = lines.indexOf('```');
   const spelled = lines.slice(first + 1, lines.indexOf('```', first + 1));
@@ -89,7 +89,7 @@ describe('deltas', () => {
     );
   });
 
-  it('are the bytes that docs/internals/codec.md spells out', () => {
+  it('are the bytes that docs/internals/formats.md spells out', () => {
     const bytes = documented('### A delta alone');
     expect(decodeDelta(bytes)).toEqual(small);
     expect(Buffer.from(encodeDelta(small))).toEqual(bytes);
@@ -236,7 +236,7 @@ describe('deltas in an entry', () => {
     expect(encodeBatch('log', ofFew).shared.length).toBeGreaterThan(400);
   });
 
-  it('are the bytes that docs/internals/codec.md spells out', () => {
+  it('are the bytes that docs/internals/formats.md spells out', () => {
     const bytes = documented('### Two deltas in an entry');
     const { shared, frames } = encodeBatch('log', [small, next]);
     expect(Buffer.concat([shared, ...frames])).toEqual(bytes);

@@ -62,7 +62,7 @@ const cases = fc
   .map(([state, luck]) => written(state, 9, ...(luck > 0 ? [create] : []), assign(['last'], 'x')))
   .chain((state) => fc.tuple(fc.constant(state), fc.subarray([...(state.root.map?.keys() ?? []), 'absent'])));
 
-describe('Q70: a partial document', () => {
+describe('a partial document', () => {
   it('shows what the whole one shows in its fields, after any merge and in each format', async () => {
     let partial = 0;
     await fc.assert(

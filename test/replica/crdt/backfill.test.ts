@@ -56,29 +56,24 @@ function merged(deltas: readonly Delta[]) {
   ];
 }
 
-describe.each(['first', 'last'])('M39, M40: a backfill that arrives %s', (when) => {
+describe.each(['first', 'last'])('M39: a backfill that arrives %s', (when) => {
   it.each([
     ['M39: goes with an edit that had seen its source', trimming, seeing(assign('old', 'b')), [{ old: 'b' }]],
     ['M39: wins over an older edit', trimming, missing(assign('old', 'b')), [{ old: 'a' }, 'b']],
     ['M39: wins in its new field', moving, missing(assign('new', 'b')), [{ new: 'a' }, 'b']],
     ['M39: outlives a removal that had not seen its source', moving, missing(remove('')), [{ new: 'a' }]],
-    ['M40: leaves no remnant', [...copying, ...trimming], seeing(remove('')), []],
-    ['M40: counts once', moving, seeing(...moving), [{ new: 'a' }]],
-    ['M40: brings back no replaced copy', copying, seeing(...copying, assign('new', 'b')), [{ old: 'a ', new: 'b' }]],
-    ['M40: brings back no discarded member', splitting, seeing(...splitting, remove('old.a')), [{ old: {} }]],
+    ['leaves no remnant', [...copying, ...trimming], seeing(remove('')), []],
+    ['counts once', moving, seeing(...moving), [{ new: 'a' }]],
+    ['brings back no replaced copy', copying, seeing(...copying, assign('new', 'b')), [{ old: 'a ', new: 'b' }]],
+    ['brings back no discarded member', splitting, seeing(...splitting, remove('old.a')), [{ old: {} }]],
     [
-      'M40: takes back no later migration',
+      'takes back no later migration',
       trimming,
       seeing(...trimming, ...within({ ...rewrite, former: 'a' }, assign('old', 'A'))),
       [{ old: 'A' }],
     ],
-    ['M41: leaves no fill as a remnant', filling, seeing(remove('')), []],
-    [
-      'M41: adds no fill to a new map',
-      filling,
-      seeing(makeMap('new'), assign('new.b', 2)),
-      [{ old: 'a ', new: { b: 2 } }],
-    ],
+    ['leaves no fill as a remnant', filling, seeing(remove('')), []],
+    ['adds no fill to a new map', filling, seeing(makeMap('new'), assign('new.b', 2)), [{ old: 'a ', new: { b: 2 } }]],
   ])('%s', (_, operations, other, expected) => {
     const deltas = [migration(operations), other];
 
@@ -89,6 +84,6 @@ describe.each(['first', 'last'])('M39, M40: a backfill that arrives %s', (when) 
 it.each([
   ['the root', within({ kind: 'fill', path: [] }, makeMap(''))],
   ['two nodes', within(rewrite, assign('old', 1), assign('new', 1))],
-])('M42: a backfill of %s does not decode', (_, operations) => {
+])('a backfill of %s does not decode', (_, operations) => {
   expect(() => decodeDelta(encodeDelta(migration(operations)))).toThrow('does not fit its backfill');
 });

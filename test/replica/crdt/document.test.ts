@@ -1,5 +1,5 @@
 /**
- * The result of concurrent writes, by the rules of docs/internals/data-model.md. `and` merges writes that had not
+ * The result of concurrent writes, by the merge rules. `and` merges writes that had not
  * seen each other.
  */
 
@@ -44,7 +44,7 @@ describe('entries', () => {
     ]);
   });
 
-  it('M16: leave nothing in the document once they are removed', () => {
+  it('leave nothing in the document once they are removed', () => {
     expect(car.by('Bob', 20, (pen) => pen.removeAll()).state).toBeUndefined();
     const counted = car.by('Bob', 20, (pen) => pen.increment('km', 7)).by('Ann', 30, (pen) => pen.remove('km'));
     expect([...(counted.state?.root.map?.keys() ?? [])]).toEqual(['name', 'wheels', 'owner']);
@@ -52,7 +52,7 @@ describe('entries', () => {
     expect(gone.and(car.by('Cyd', 20, (pen) => pen.remove('owner'))).json).toEqual({ name: 'Beetle', wheels: 4 });
   });
 
-  it('M16: leave nothing in the document if two concurrent writers remove them', () => {
+  it('leave nothing in the document if two concurrent writers remove them', () => {
     const bob = car.by('Bob', 20, (pen) => pen.remove('name'));
     const both = bob.and(car.by('Cyd', 20, (pen) => pen.remove('name')));
     expect([...(both.state?.root.map?.keys() ?? [])]).toEqual(['wheels', 'owner']);
@@ -60,7 +60,7 @@ describe('entries', () => {
 });
 
 describe('wire operations', () => {
-  it('M3: `assign` replaces what its writer had seen at and below the node, and keeps the rest', () => {
+  it('`assign` replaces what its writer had seen at and below the node, and keeps the rest', () => {
     const bob = car.by('Bob', 20, (pen) => pen.set('owner', 'Bob'));
     expect(bob.json).toMatchObject({ owner: 'Bob' });
     const cyd = car.by('Cyd', 15, (pen) => pen.set('owner.since', 1999));
@@ -68,7 +68,7 @@ describe('wire operations', () => {
     expect(conflicts(bob.and(cyd))).toMatchObject([{ path: 'owner', retained: [['REGISTER', '"Bob"', 'Bob']] }]);
   });
 
-  it('M3: `assign` over a counter hides it, and a concurrent increment shows it again with its whole count', () => {
+  it('`assign` over a counter hides it, and a concurrent increment shows it again with its whole count', () => {
     const counted = car.by('Ann', 20, (pen) => pen.increment('km', 5));
     const hidden = counted.by('Bob', 30, (pen) => pen.set('km', 'many'));
     expect(hidden.json).toMatchObject({ km: 'many' });
@@ -77,7 +77,7 @@ describe('wire operations', () => {
     expect(hidden.and(cyd).json).toMatchObject({ km: 7 });
   });
 
-  it('M4: `makeMap` replaces a register that its writer had seen, and merges with concurrent maps', () => {
+  it('`makeMap` replaces a register that its writer had seen, and merges with concurrent maps', () => {
     const bob = nothing.by('Bob', 10, (pen) => pen.upsert({ owner: { name: 'Bob' } }));
     expect(car.and(bob).json).toMatchObject({ owner: { name: 'Bob' } });
     const map = car.by('Bob', 20, (pen) => pen.upsert({ name: { short: 'B' } }));
@@ -85,7 +85,7 @@ describe('wire operations', () => {
     expect(conflicts(map)).toEqual([]);
   });
 
-  it('M5: a counter that concurrent writers make of one number begins with that number once', () => {
+  it('a counter that concurrent writers make of one number begins with that number once', () => {
     const bob = car.by('Bob', 20, (pen) => pen.replaceWithCounter('wheels'));
     const cyd = car.by('Cyd', 30, (pen) => {
       pen.replaceWithCounter('wheels');
@@ -94,14 +94,14 @@ describe('wire operations', () => {
     expect(bob.and(cyd).json).toMatchObject({ wheels: 5 });
   });
 
-  it('M6: increments of one writer and of concurrent writers add up', () => {
+  it('increments of one writer and of concurrent writers add up', () => {
     const ann = car.by('Ann', 20, (pen) => pen.increment('km', 5)).by('Ann', 21, (pen) => pen.increment('km', -2));
     const bob = car.by('Bob', 20, (pen) => pen.increment('km', 10));
     expect(ann.and(bob).json).toMatchObject({ km: 13 });
     expect(bob.and(ann).json).toMatchObject({ km: 13 });
   });
 
-  it('M6: an increment that a removal had not seen survives it, without the earlier count', () => {
+  it('an increment that a removal had not seen survives it, without the earlier count', () => {
     const counted = car.by('Ann', 20, (pen) => pen.increment('km', 5));
     const ann = counted.by('Ann', 30, (pen) => pen.increment('km', 2));
     const removed = counted.by('Bob', 40, (pen) => pen.remove('km'));
@@ -109,7 +109,7 @@ describe('wire operations', () => {
     expect(ann.and(removed).json).toMatchObject({ km: 2 });
   });
 
-  it('M7: `remove` removes what its writer had seen, including bases and counts', () => {
+  it('`remove` removes what its writer had seen, including bases and counts', () => {
     const counter = car.by('Ann', 20, (pen) => {
       pen.replaceWithCounter('wheels');
       pen.increment('wheels', 3);
@@ -146,7 +146,7 @@ describe('the shown value', () => {
   const counter = car.by('Counter', 12, (pen) => pen.increment('x', 3));
   const register = car.by('Register', 13, (pen) => pen.set('x', 'text'));
 
-  it('M9: is the map, else the counter, else the register, whatever their times', () => {
+  it('is the map, else the counter, else the register, whatever their times', () => {
     expect(register.and(counter, map).json).toMatchObject({ x: { a: 1 } });
     expect(register.and(counter).json).toMatchObject({ x: 3 });
     const { state } = map.and(register, counter);
@@ -154,7 +154,7 @@ describe('the shown value', () => {
     expect(x && [shownType(x), shownType(x.map?.get('a') ?? x)]).toEqual(['MAP', 'REGISTER']);
   });
 
-  it('M10: is listed as a conflict with its siblings', () => {
+  it('is listed as a conflict with its siblings', () => {
     expect(conflicts(map.and(register, counter))).toEqual([
       {
         path: 'x',
@@ -167,7 +167,7 @@ describe('the shown value', () => {
     ]);
   });
 
-  it('M10: has no siblings after a set, a removal or a change of type that had seen them', () => {
+  it('has no siblings after a set, a removal or a change of type that had seen them', () => {
     const all = map.and(register, counter);
     expect(conflicts(all.by('Ann', 1, (pen) => pen.set('x', 5)))).toEqual([]);
     expect(conflicts(all.by('Ann', 1, (pen) => pen.remove('x')))).toEqual([]);
@@ -175,7 +175,7 @@ describe('the shown value', () => {
     expect(conflicts(all.by('Ann', 1, (pen) => pen.set('x', { b: 2 })))).toEqual([]);
   });
 
-  it('M10: does not conflict with equal values', () => {
+  it('does not conflict with equal values', () => {
     const ann = car.by('Ann', 20, (pen) => pen.set('wheels', 3));
     const bob = car.by('Bob', 21, (pen) => pen.set('wheels', 3));
     const cyd = car.by('Cyd', 22, (pen) => pen.set('wheels', 6));
@@ -185,13 +185,13 @@ describe('the shown value', () => {
     ]);
   });
 
-  it('M11: of a register is its latest sibling, by time, then origin, then number', () => {
+  it('of a register is its latest sibling, by time, then origin, then number', () => {
     const at = (name: string, time: number, wheels: number) => car.by(name, time, (pen) => pen.set('wheels', wheels));
     expect(at('Bob', 20, 3).and(at('Cyd', 19, 6)).json).toMatchObject({ wheels: 3 });
     expect(at('Bob', 20, 3).and(at('Cyd', 20, 6)).json).toMatchObject({ wheels: 6 });
   });
 
-  it('M11: of a register survives a removal that had seen only an earlier sibling', () => {
+  it('of a register survives a removal that had seen only an earlier sibling', () => {
     const bob = car.by('Bob', 20, (pen) => pen.set('wheels', 3));
     const cyd = car.by('Cyd', 19, (pen) => pen.set('wheels', 6));
     const dan = bob.by('Dan', 30, (pen) => pen.remove('wheels'));
@@ -199,7 +199,7 @@ describe('the shown value', () => {
     expect(bob.and(dan, cyd).json).toMatchObject({ wheels: 6 });
   });
 
-  it('M12: of a counter is the latest base plus all cells, and the log sums their floats in a fixed order', () => {
+  it('of a counter is the latest base plus all cells, and the log sums their floats in a fixed order', () => {
     const amounts = [0.1, 0.2, 0.3];
     const people = amounts.map((by, index) => car.by(`P${index}`, 20, (pen) => pen.increment('km', by)));
     const [first, second, third] = people;
@@ -211,7 +211,7 @@ describe('the shown value', () => {
     expect(0.3 + 0.2 + 0.1).not.toBe(0.1 + 0.2 + 0.3);
   });
 
-  it('M12: of a counter stays finite', () => {
+  it('of a counter stays finite', () => {
     const increment = { kind: 'increment', path: ['km'], by: Number.MAX_VALUE } as const;
     const ann = car.by('Ann', 20, (pen) => pen.draft.redo(increment));
     const bob = car.by('Bob', 20, (pen) => pen.draft.redo(increment));
@@ -243,7 +243,7 @@ describe('the shown value', () => {
     expect(documentExists(applyOperations(written, [{ kind: 'remove', path: ['a'], floors: [] }], writer))).toBe(false);
   });
 
-  it('M14: has the time of its newest live entry, which a removal does not raise', () => {
+  it('has the time of its newest live entry, which a removal does not raise', () => {
     const { state } = car.by('Bob', 20, (pen) => pen.set('wheels', 3)).by('Bob', 30, (pen) => pen.remove('owner'));
     expect(state && updatedAt(state)).toBe(20);
     const less = car.by('Bob', 20, (pen) => pen.set('wheels', 3)).by('Bob', 30, (pen) => pen.remove('wheels')).state;

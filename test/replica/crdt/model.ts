@@ -85,7 +85,7 @@ function dropsInTransaction(made: Made, id: string, entry: Judged): boolean {
   );
 }
 
-/** W1, M33. A reset takes what its client had read, and all else only if its path shows no unseen write. */
+/** W1. A reset takes what its client had read, and all else only if its path shows no unseen write. */
 function clientHadSeen(made: Made, id: string, entry: Judged): boolean {
   const knows = (other: Made) => other === made || made.knowledge?.read.has(other) || made.knowledge?.own.has(other);
   if (entry.kind !== 'count') return knows(entry.made) === true;

@@ -20,7 +20,7 @@ function write({ draft }: Pen, request: Request): void {
 }
 
 it.each(Object.entries(requests))(
-  'H2: a reverse delta gives back the document before its writes: %s',
+  'a reverse delta gives back the document before its writes: %s',
   async (_, request) => {
     const step = fc.record({ unseen: fc.nat(3), writes: fc.array(request, { minLength: 1, maxLength: 3 }) });
     let reversals = 0;

@@ -1,5 +1,5 @@
 /**
- * Combinations of the rules of docs/internals/data-model.md: every order of arrival, every pair of types,
+ * Combinations of the merge rules: every order of arrival, every pair of types,
  * every way to end.
  */
 
@@ -103,19 +103,19 @@ describe('default data', () => {
 });
 
 describe('the latest value', () => {
-  it('M11: of a register is shown, however far apart the times are', () => {
+  it('of a register is shown, however far apart the times are', () => {
     const times = [5, 2 ** 31 + 4, 2 ** 31 * 3 + 1, 2 ** 52];
     const written = times.map((time) => car.by(`At${time}`, time, (pen) => pen.set('name', time)));
     for (const sight of orders(written)) expect(variantsAt(sight, 'name')).toEqual(times.toReversed());
   });
 
-  it('M11: of one origin is the one with the highest number', () => {
+  it('of one origin is the one with the highest number', () => {
     const [first, second] = [1, 2].map((number) => makeStamp(undefined, 0, 'Ann', number, 5, false));
     if (!first || !second) throw new Error('there are two');
     expect([first, second].sort(compareStamps)).toEqual([second, first]);
   });
 
-  it('M14: sets the time of the document only if it is live: a hidden counter does not count', () => {
+  it('sets the time of the document only if it is live: a hidden counter does not count', () => {
     const counter = car.by('Bob', 20, (pen) => pen.replaceWithCounter('wheels'));
     expect(counter.state && updatedAt(counter.state)).toBe(20);
     const hidden = counter.by('Cyd', 5, (pen) => pen.set('wheels', 'many'));
@@ -132,12 +132,12 @@ describe('conflicts', () => {
     pen.increment('name', 4);
   });
 
-  it('M10: are listed in the same order, whatever the order of arrival', () => {
+  it('are listed in the same order, whatever the order of arrival', () => {
     for (const sight of orders([ann, bob, cyd, dan]))
       expect(variantsAt(sight, 'name')).toEqual([{ three: true }, 4, 'two', 'one']);
   });
 
-  it('M10: are settled by a write only as far as its writer had seen them', () => {
+  it('are settled by a write only as far as its writer had seen them', () => {
     const seen = ann.and(bob).by('Eve', 1, (pen) => pen.set('name', 'five'));
     expect(variantsAt(seen, 'name')).toEqual(['five']);
     for (const sight of orders([seen, cyd])) expect(variantsAt(sight, 'name')).toEqual([{ three: true }, 'five']);
@@ -145,7 +145,7 @@ describe('conflicts', () => {
     for (const sight of orders([less, bob])) expect(variantsAt(sight, 'name')).toEqual(['two', 'five']);
   });
 
-  it('M10: remain after a write below the shown value, or an increment of it', () => {
+  it('remain after a write below the shown value, or an increment of it', () => {
     const all = ann.and(bob, cyd, dan);
     const below = all.by('Eve', 1, (pen) => pen.set('name.four', true));
     expect(variantsAt(below, 'name')).toEqual([{ three: true, four: true }, 4, 'two', 'one']);
@@ -153,14 +153,14 @@ describe('conflicts', () => {
     expect(variantsAt(counted, 'name')).toEqual([5, 'one']);
   });
 
-  it('M10: are settled for good: dropped siblings do not come back after a removal', () => {
+  it('are settled for good: dropped siblings do not come back after a removal', () => {
     const settled = ann.and(bob, cyd, dan).by('Eve', 1, (pen) => pen.set('name', 'five'));
     expect(settled.by('Eve', 2, (pen) => pen.remove('name')).json).toEqual({ wheels: 4, owner: { name: 'Ann' } });
   });
 });
 
 describe('counters', () => {
-  it('M6: a cell takes the maximum of all totals, in any order, and even if they arrive twice', () => {
+  it('a cell takes the maximum of all totals, in any order, and even if they arrive twice', () => {
     const zero = { up: 0, down: 0 };
     const once = countInto([], 'Ann', 1, zero, { up: 5, down: 2 });
     const cell = { origin: 'Ann', birth: 1, up: 5, down: 2, upFloor: 0, downFloor: 0 };
@@ -170,7 +170,7 @@ describe('counters', () => {
     expect(countInto(once, 'Ann', 1, zero, { up: 3, down: 4 })).toEqual([{ ...cell, down: 4 }]);
   });
 
-  it('M6: a cell that comes back can be incremented, and what was reset in it stays reset', () => {
+  it('a cell that comes back can be incremented, and what was reset in it stays reset', () => {
     const counted = car.by('Ann', 20, (pen) => pen.increment('km', 5));
     const removed = counted.by('Bob', 30, (pen) => pen.remove('km'));
     const more = counted.by('Ann', 25, (pen) => pen.increment('km', 2));
@@ -182,7 +182,7 @@ describe('counters', () => {
     }
   });
 
-  it('M6: an increment keeps the presence that it had not seen, so the counter remains in the conflict', () => {
+  it('an increment keeps the presence that it had not seen, so the counter remains in the conflict', () => {
     const counted = car.by('Ann', 20, (pen) => pen.increment('km', 5));
     const bob = counted.by('Bob', 30, (pen) => {
       pen.set('km', 9);
@@ -192,7 +192,7 @@ describe('counters', () => {
     for (const sight of orders([bob, hidden])) expect(variantsAt(sight, 'km')).toEqual([6, 'text']);
   });
 
-  it('M5: a number that two concurrent writers turn into a counter and increment is counted once', () => {
+  it('a number that two concurrent writers turn into a counter and increment is counted once', () => {
     const [bob, cyd] = ['Bob', 'Cyd'].map((name, index) =>
       car.by(name, 20 + index, (pen) => {
         pen.replaceWithCounter('wheels');
@@ -206,7 +206,7 @@ describe('counters', () => {
     }
   });
 
-  it('M21: a counter that was replaced by a number gets its whole count back from replaceWithCounter', () => {
+  it('a counter that was replaced by a number gets its whole count back from replaceWithCounter', () => {
     const counted = car.by('Bob', 20, (pen) => {
       pen.replaceWithCounter('wheels');
       pen.increment('wheels', 2);
@@ -247,7 +247,7 @@ describe('counters', () => {
     for (const sight of orders([removed, more])) expect(sight.json).toEqual({ a: { b: { c: 1 } } });
   });
 
-  it('M12: sums of fractions and of negative steps agree to the last bit in every order', () => {
+  it('sums of fractions and of negative steps agree to the last bit in every order', () => {
     const steps = [0.1, -0.7, 9e13, 0.3];
     const writers = steps.map((by, index) => car.by(`P${index}`, 20 + index, (pen) => pen.increment('km', by)));
     const values = orders(writers).map(({ state }) => state && valueAt(state, ['km']));
@@ -255,17 +255,17 @@ describe('counters', () => {
     expect(new Set(values)).toEqual(new Set([89_999_999_999_999.7]));
   });
 
-  it('M12, M21: the cells of one origin are summed in the numerical order of their births, and the newest is incremented', () => {
+  it('the cells of one origin are summed in the numerical order of their births, and the newest is incremented', () => {
     const birthsOf = [2, 10].map((birth) => ({ birth, by: birth === 2 ? 1e16 : 1 }));
     let cells = countInto([], 'Ann', 100, { up: 0, down: 0 }, { up: 0, down: 1e16 });
     for (const { birth, by } of birthsOf.toReversed())
       cells = countInto(cells, 'Ann', birth, { up: 0, down: 0 }, { up: by, down: 0 });
     expect(cells.map(({ birth }) => birth)).toEqual([2, 10, 100]);
-    // M21. If there were several cells, an increment would go into the newest.
+    // If there were several cells, an increment would go into the newest.
     expect(countFor(cells.slice(1), 200, 1)?.birth).toBe(100);
   });
 
-  it('M20: survive if a client reads a document, edits it and writes it back', () => {
+  it('survive if a client reads a document, edits it and writes it back', () => {
     const counted = car.by('Bob', 20, (pen) => pen.increment('km', 7));
     const edited = counted.by('Bob', 30, (pen) =>
       pen.upsert({ name: 'Käfer', wheels: 4, km: 7, owner: { name: 'Bob' } }),
@@ -280,7 +280,7 @@ describe('removed documents', () => {
   const removed = car.by('Bob', 20, (pen) => pen.removeAll());
 
   it.each(['MERGE', 'INSERT_IF_ABSENT', 'INSERT_DEFAULT_IF_ABSENT', 'UPDATE_DIFFERENT'] as const)(
-    'M19: are created again by an upsert (%s), without their former content',
+    'are created again by an upsert (%s), without their former content',
     (strategy) => {
       const again = removed.by('Cyd', 5, (pen) => pen.upsert({ name: 'Golf' }, strategy));
       expect(again.json).toEqual({ name: 'Golf' });
@@ -315,7 +315,7 @@ describe('empty values', () => {
     expect(documentExists(emptied.state)).toBe(true);
   });
 
-  it('M9: an empty map is shown, and a map that was emptied stays a map', () => {
+  it('an empty map is shown, and a map that was emptied stays a map', () => {
     const empty = nothing.by('Ann', 1, (pen) => pen.upsert({ x: {} }));
     expect(empty.json).toEqual({ x: {} });
     expect(travelled(empty.state)).toEqual({ x: {} });
@@ -326,7 +326,7 @@ describe('empty values', () => {
 describe('the content of documents', () => {
   const deep = (levels: number): Json => (levels === 0 ? 'here' : { a: deep(levels - 1) });
 
-  it('M22: may have maps down to the maximum depth, and no deeper', () => {
+  it('may have maps down to the maximum depth, and no deeper', () => {
     const deepest = nothing.by('Ann', 1, (pen) => pen.upsert({ a: deep(documentLimits.documentDepth - 1) }));
     expect(travelled(deepest.state)).toEqual(deep(documentLimits.documentDepth));
     const path = Array.from({ length: documentLimits.documentDepth }, () => 'a').join('.');
@@ -348,19 +348,19 @@ describe('the content of documents', () => {
     ['an object stored whole, in an array', [{ b: { c: [{}] } }, [], null, false]],
     ['a large array', Array.from({ length: 100_000 }, (_, index) => index - 50_000)],
     ['a long text', 'x'.repeat(1_000_000)],
-  ])('M18: is the same after encoding and decoding: %s', (_, json) => {
+  ])('is the same after encoding and decoding: %s', (_, json) => {
     const written = nothing.by('Ann', 1, (pen) => pen.set('x', json, 'REGISTER'));
     expect(travelled(written.state)).toEqual({ x: json });
   });
 
-  it('M18: keeps -0 after encoding and decoding', () => {
+  it('keeps -0 after encoding and decoding', () => {
     const { state } = nothing.by('Ann', 1, (pen) => pen.draft.upsert({ x: -0 }, 'MERGE', () => false));
     const again = state && decodeDocument(encodeDocument(state));
     expect(again && valueAt(again, ['x'])).toBe(-0);
   });
 
   it.each(['a.b', 'a"b', '["a"]', '', '\\', ' ', 'constructor', 'toString', 'ключ', '😀', '1', '01'])(
-    'M22: may have the key %j, with siblings and children',
+    'may have the key %j, with siblings and children',
     (key) => {
       const path = formatKeypath(['m', key, key]);
       const written = nothing.by('Ann', 1, (pen) => pen.set(path, 1)).by('Bob', 2, (pen) => pen.set('m.other', 2));
@@ -369,7 +369,7 @@ describe('the content of documents', () => {
     },
   );
 
-  it('M22: keeps the order of keys in a map, even of keys that look like numbers', () => {
+  it('keeps the order of keys in a map, even of keys that look like numbers', () => {
     const { state } = nothing.by('Ann', 1, (pen) => {
       for (const key of ['b', '2', 'a', '1']) pen.set(`m["${key}"]`, 1);
     });

@@ -1,4 +1,6 @@
-/** docs/internals/codec.md is complete: a decoder written from it alone decodes everything that the product writes. */
+/**
+ * docs/internals/formats.md is complete: a decoder written from it alone decodes everything that the product writes.
+ */
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -126,7 +128,7 @@ const plainState = ({ root, lastStamp }: DocumentState) => ({
   lastWriter: plainStamp(lastStamp).slice(0, 4),
 });
 
-it('a reader that was written from docs/internals/codec.md alone decodes deltas', async () => {
+it('a reader that was written from docs/internals/formats.md alone decodes deltas', async () => {
   await fc.assert(
     fc.property(deltas, (delta) => {
       const reader = new Specified(encodeDelta(delta), 'DELTAS');

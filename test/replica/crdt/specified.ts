@@ -1,5 +1,5 @@
 /**
- * A decoder written from docs/internals/codec.md alone, without code of the product. It does not check its input, and
+ * A decoder written from docs/internals/formats.md alone, without code of the product. It does not check its input, and
  * has no limits. It returns arrays and objects with the names from that page.
  */
 

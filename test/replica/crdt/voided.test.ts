@@ -1,7 +1,4 @@
-/**
- * Transactions that do not count: void ones, and those that the log went on without.
- * docs/internals/data-model.md, M26 to M28.
- */
+/** Transactions that do not count: void ones, and those that the log went on without (M26, M28). */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentLimits } from '../../../common/limits/documents.ts';
@@ -97,25 +94,22 @@ describe('a void increment that counts after the log was rolled back', () => {
   ];
   const key = 1;
 
-  it.each(['before', 'after'])(
-    'M27: is reset by a writer who saw it as void %s the loss; a later one stays',
-    (when) => {
-      const world = new World([2]);
-      const [ann, bob] = [world.replicaOf(0), world.replicaOf(1)];
-      ann.write(increment(1), 1, key);
-      ann.sync();
-      bob.write(increment(1), 2, key);
-      bob.append();
-      ann.sync();
-      bob.write(increment(10), 3, undefined);
-      if (when === 'before') ann.write(reset, 4, undefined);
-      world.heal(bob);
-      if (when === 'after') ann.write(reset, 4, undefined);
-      bob.sync();
-      settle(world);
-      expect(documentValue(there(ann.prefix.get('a'), 'a document'))).toEqual({ likes: 10 });
-    },
-  );
+  it.each(['before', 'after'])('is reset by a writer who saw it as void %s the loss; a later one stays', (when) => {
+    const world = new World([2]);
+    const [ann, bob] = [world.replicaOf(0), world.replicaOf(1)];
+    ann.write(increment(1), 1, key);
+    ann.sync();
+    bob.write(increment(1), 2, key);
+    bob.append();
+    ann.sync();
+    bob.write(increment(10), 3, undefined);
+    if (when === 'before') ann.write(reset, 4, undefined);
+    world.heal(bob);
+    if (when === 'after') ann.write(reset, 4, undefined);
+    bob.sync();
+    settle(world);
+    expect(documentValue(there(ann.prefix.get('a'), 'a document'))).toEqual({ likes: 10 });
+  });
 });
 
 describe('a transaction that the log went on without', () => {

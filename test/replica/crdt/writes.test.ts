@@ -1,4 +1,4 @@
-/** The effect of users' requests, by the rules of docs/internals/data-model.md, section "Writes". */
+/** The wire operations and the effects of users' writes. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../../common/errors.ts';
@@ -36,7 +36,7 @@ const mismatchOf = (sight: Sight, write: (pen: Pen) => void): { path: string; me
 };
 
 describe('a write below a keypath', () => {
-  it('M17: makes maps on its path if nothing or null is shown there', () => {
+  it('makes maps on its path if nothing or null is shown there', () => {
     expect(becomes(nothing, (pen) => pen.set('a.b.c', 1))).toEqual([
       'makeMap ',
       'makeMap a',
@@ -47,7 +47,7 @@ describe('a write below a keypath', () => {
     expect(becomes(car, (pen) => pen.increment('owner.cars', 1))).toEqual(['increment owner.cars']);
   });
 
-  it('M17: is refused below another register or a counter, and the error names `set`', () => {
+  it('is refused below another register or a counter, and the error names `set`', () => {
     expect(mismatchOf(car, (pen) => pen.set('name.short', 'B'))).toEqual({
       path: 'name',
       message: 'name: is a register and not a map: use set to replace it',
@@ -58,7 +58,7 @@ describe('a write below a keypath', () => {
     expect(mismatchOf(car, (pen) => pen.replaceWithCounter('paint.ral')).path).toBe('paint');
   });
 
-  it('M17, M37: is refused for `keep` in default data, which would take the place of the register above', () => {
+  it('is refused for `keep` in default data, which would take the place of the register above', () => {
     const defaults = nothing.by('Bob', 5, (pen) => pen.upsert({ paint: { coats: {} } }, 'INSERT_DEFAULT_IF_ABSENT'));
     const keep = ({ draft }: Pen) => draft.update({ kind: 'keep', path: ['paint', 'coats'], type: 'MAP' }, () => false);
 
@@ -68,7 +68,7 @@ describe('a write below a keypath', () => {
 });
 
 describe('set', () => {
-  it('M18: replaces any value by a register', () => {
+  it('replaces any value by a register', () => {
     for (const path of ['name', 'owner', 'km', 'paint', 'new']) {
       expect(becomes(car, (pen) => pen.set(path, 'x'))).toEqual([`assign ${path}`]);
     }
@@ -76,7 +76,7 @@ describe('set', () => {
     expect(car.by('Bob', 1, (pen) => pen.set('km', 3)).json).toMatchObject({ km: 3 });
   });
 
-  it('M18: replaces any value by a map, and writes each member on its own', () => {
+  it('replaces any value by a map, and writes each member on its own', () => {
     expect(becomes(car, (pen) => pen.set('owner', { cars: { vw: 1 } }))).toEqual([
       'remove owner',
       'makeMap owner',
@@ -87,7 +87,7 @@ describe('set', () => {
     expect(car.by('Bob', 1, (pen) => pen.set('owner', { age: 3 })).json).toMatchObject({ owner: { age: 3 } });
   });
 
-  it('M18: makes a counter of a number if one is defined and nothing is shown, unless a register is requested', () => {
+  it('makes a counter of a number if one is defined and nothing is shown, unless a register is requested', () => {
     expect(
       becomes(
         car,
@@ -111,13 +111,13 @@ describe('set', () => {
     ).toEqual(['assign wheels']);
   });
 
-  it('M18: accepts only an object as a map', () => {
+  it('accepts only an object as a map', () => {
     expect(() => becomes(car, (pen) => pen.set('owner', 5, 'MAP'))).toThrow(BadUserInputError);
   });
 });
 
 describe('upsert', () => {
-  it('M19: merges objects into maps, and assigns all other values as a whole', () => {
+  it('merges objects into maps, and assigns all other values as a whole', () => {
     expect(becomes(car, (pen) => pen.upsert({ owner: { age: 50 }, tags: [{ a: 1 }] }))).toEqual([
       'assign owner.age',
       'assign tags',
@@ -127,14 +127,14 @@ describe('upsert', () => {
     expect(becomes(car, (pen) => pen.upsert({ owner: {} }))).toEqual(['makeMap owner']);
   });
 
-  it('M19: inserts only if the document does not exist', () => {
+  it('inserts only if the document does not exist', () => {
     for (const strategy of ['INSERT_IF_ABSENT', 'INSERT_DEFAULT_IF_ABSENT'] as const) {
       expect(becomes(car, (pen) => pen.upsert({ name: 'other' }, strategy))).toEqual([]);
       expect(becomes(nothing, (pen) => pen.upsert({ name: 'other' }, strategy))).toEqual(['makeMap ', 'assign name']);
     }
   });
 
-  it('M19: writes only different values if that is requested', () => {
+  it('writes only different values if that is requested', () => {
     const write = (json: Json) => becomes(car, (pen) => pen.upsert(json, 'UPDATE_DIFFERENT'));
     expect(write({ name: 'Beetle', wheels: 4, owner: { name: 'Ann' }, sold: null, paint: { ral: 3020 } })).toEqual([]);
     expect(write({ name: 'Käfer', owner: { name: 'Ann', age: 50 }, paint: { ral: 1 } })).toEqual([
@@ -147,7 +147,7 @@ describe('upsert', () => {
     expect(write({ wheels: '4' })).toEqual(['assign wheels']);
   });
 
-  it('M19: creates a document that reads back the same, for any content', async () => {
+  it('creates a document that reads back the same, for any content', async () => {
     await fc.assert(
       fc.property(values.filter(isValueObject), values.filter(isValueObject), (first, second) => {
         fc.pre(!('_id' in first) && !('_id' in second));
@@ -163,7 +163,7 @@ describe('upsert', () => {
     );
   });
 
-  it('M20: keeps a counter that has the same number, and refuses another number', () => {
+  it('keeps a counter that has the same number, and refuses another number', () => {
     expect(becomes(car, (pen) => pen.upsert({ km: 7 }))).toEqual([]);
     const { path, message } = mismatchOf(car, (pen) => pen.upsert({ km: 8 }));
     expect(path).toBe('km');
@@ -172,7 +172,7 @@ describe('upsert', () => {
     expect(becomes(car, (pen) => pen.upsert({ km: 'many' }))).toEqual(['assign km']);
   });
 
-  it('M20: makes a counter of a number if one is defined and nothing is shown', () => {
+  it('makes a counter of a number if one is defined and nothing is shown', () => {
     const isCounter = (path: readonly string[]) => path.join('.') === 'owner.cars';
     const write = (pen: Pen) => pen.upsert({ owner: { cars: 2, age: 2 } });
     expect(becomes(car, write, isCounter)).toEqual(['makeCounter owner.cars', 'assign owner.age']);
@@ -182,13 +182,13 @@ describe('upsert', () => {
 });
 
 describe('fields', () => {
-  it('M21: are removed if they exist, and otherwise nothing is written', () => {
+  it('are removed if they exist, and otherwise nothing is written', () => {
     expect(becomes(car, (pen) => pen.remove('owner.name'))).toEqual(['remove owner.name']);
     expect(becomes(car, (pen) => pen.remove('nobody.knows'))).toEqual([]);
     expect(mismatchOf(car, (pen) => pen.remove('paint.ral'))).toMatchObject({ path: 'paint' });
   });
 
-  it('M21: become counters if a number or nothing is shown', () => {
+  it('become counters if a number or nothing is shown', () => {
     const made = car.by('Bob', 1, (pen) => pen.replaceWithCounter('wheels'));
     expect(made.by('Bob', 2, (pen) => pen.increment('wheels', 1)).json).toMatchObject({ wheels: 5 });
     expect(car.by('Bob', 1, (pen) => pen.replaceWithCounter('hits')).json).toMatchObject({ hits: 0 });
@@ -198,19 +198,19 @@ describe('fields', () => {
     }
   });
 
-  it('M21: that hide a counter become that counter again, with its whole count', () => {
+  it('that hide a counter become that counter again, with its whole count', () => {
     const hidden = car.by('Bob', 1, (pen) => pen.set('km', 1000));
     expect(hidden.by('Bob', 2, (pen) => pen.replaceWithCounter('km')).json).toMatchObject({ km: 7 });
   });
 
-  it('M21: become counters only if a counter can hold the number exactly', () => {
+  it('become counters only if a counter can hold the number exactly', () => {
     const large = car.by('Bob', 1, (pen) => pen.set('vin', { $int64: '9007199254740993' }));
     expect(mismatchOf(large, (pen) => pen.replaceWithCounter('vin')).path).toBe('vin');
     const even = car.by('Bob', 1, (pen) => pen.set('vin', { $int64: '9007199254740992' }));
     expect(even.by('Bob', 2, (pen) => pen.replaceWithCounter('vin')).json).toMatchObject({ vin: 2 ** 53 });
   });
 
-  it('M21: can be incremented if a counter or nothing is shown', () => {
+  it('can be incremented if a counter or nothing is shown', () => {
     expect(car.by('Ann', 20, (pen) => pen.increment('km', -8)).json).toMatchObject({ km: -1 });
     expect(car.by('Bob', 20, (pen) => pen.increment('hits', 0.5)).json).toMatchObject({ hits: 0.5 });
     for (const path of ['name', 'wheels', 'owner', 'sold']) {
@@ -218,7 +218,7 @@ describe('fields', () => {
     }
   });
 
-  it('M21: are incremented in one cell until a reset', () => {
+  it('are incremented in one cell until a reset', () => {
     const births = (sight: Sight) =>
       sight.deeds.flatMap(({ operations }) => operations.flatMap((op) => (op.kind === 'increment' ? op.birth : [])));
     const again = car.by('Ann', 20, (pen) => pen.increment('km', 1));
@@ -227,23 +227,23 @@ describe('fields', () => {
     expect(births(reset)).toEqual([1, 1, 4]);
   });
 
-  it.each([Number.NaN, Number.POSITIVE_INFINITY])('M21: cannot be incremented by %d', (by) => {
+  it.each([Number.NaN, Number.POSITIVE_INFINITY])('cannot be incremented by %d', (by) => {
     expect(() => becomes(car, (pen) => pen.increment('km', by))).toThrow(BadUserInputError);
   });
 
-  it('M21: cannot be incremented beyond the safe integers', () => {
+  it('cannot be incremented beyond the safe integers', () => {
     const much = car.by('Bob', 20, (pen) => pen.increment('km', 2 ** 52));
     expect(() => much.by('Bob', 30, (pen) => pen.increment('km', 2 ** 52))).toThrow(BadUserInputError);
   });
 
-  it('M22: with the name _id cannot be written', () => {
+  it('with the name _id cannot be written', () => {
     expect(() => becomes(car, (pen) => pen.set('_id', 'x'))).toThrow(IdImmutableError);
     expect(() => becomes(car, (pen) => pen.remove('_id.x'))).toThrow(IdImmutableError);
     expect(() => becomes(car, (pen) => pen.upsert({ _id: 'x' }))).toThrow(IdImmutableError);
     expect(becomes(car, (pen) => pen.set('owner._id', 'x'))).toEqual(['assign owner._id']);
   });
 
-  it('M22: may be no deeper than the maximum depth of a document', () => {
+  it('may be no deeper than the maximum depth of a document', () => {
     const path = Array.from({ length: documentLimits.documentDepth }, () => 'a').join('.');
     expect(becomes(nothing, (pen) => pen.set(path, 1))).toHaveLength(documentLimits.documentDepth + 1);
     expect(() => becomes(nothing, (pen) => pen.set(path, []))).toThrow(BadUserInputError);

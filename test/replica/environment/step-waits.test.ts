@@ -5,7 +5,7 @@ import { atOnce, each, Turns } from '../../../replica/environment/turns.ts';
 const never = new Promise<void>(() => {});
 const newTurns = () => new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 5 });
 
-it('Q100: the work of a request goes on after its promise, and other work does not wait with it', async () => {
+it('the work of a request goes on after its promise, and other work does not wait with it', async () => {
   const turns = newTurns();
   const ended: string[] = [];
   let resolve = () => {};
@@ -22,12 +22,12 @@ it('Q100: the work of a request goes on after its promise, and other work does n
   expect(await waiting).toBe(true);
 });
 
-it('Q100: work without pauses and work in the background, such as the line of commits, never wait', async () => {
+it('work without pauses and work in the background, such as the line of commits, never wait', async () => {
   expect(atOnce(pausedUntil(never))).toBe(false);
   expect(await newTurns().inBackground(pausedUntil(never))).toBe(false);
 });
 
-it('Q100: a wait that nobody has taken holds up no request', () => {
+it('a wait that nobody has taken holds up no request', () => {
   pausedUntil(never).next();
 
   expect(newTurns().run(each([1, 2, 3], () => {}))).toBeUndefined();

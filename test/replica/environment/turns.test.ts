@@ -18,7 +18,7 @@ function setUp() {
   return { turns, steps, trace: () => trace.trim() };
 }
 
-describe('L76: long work', () => {
+describe('long work', () => {
   it('of requests and of the replica shares one budget in a turn', async () => {
     const { turns, steps, trace } = setUp();
     await Promise.all([turns.inBackground(steps('aa')), turns.inBackground(steps('bbbb'))]);
@@ -55,7 +55,7 @@ describe('L76: long work', () => {
     expect(trace()).toBe('ab ab');
   });
 
-  it('Q84: of the replica gets longer turns in haste, and that of requests does not', async () => {
+  it('of the replica gets longer turns in haste, and that of requests does not', async () => {
     const { turns, steps, trace } = setUp();
     turns.haste = 2;
     await Promise.all([turns.runLater(steps('aaaaaa')), turns.inBackground(steps('XXXXXXXXXXXXXXX'))]);
@@ -72,7 +72,7 @@ describe('L76: long work', () => {
   });
 });
 
-describe('L80: shared steps whose caller meets an objection', () => {
+describe('shared steps whose caller meets an objection', () => {
   const full = new Error('full');
   function share() {
     const ends: string[] = [];
@@ -102,7 +102,7 @@ describe('L80: shared steps whose caller meets an objection', () => {
   });
 });
 
-describe('L89: on a busy server', () => {
+describe('on a busy server', () => {
   it('waiting requests get their turns, however many events wait', async () => {
     const { turns, steps, trace } = setUp();
     const events = ['eee', 'fff', 'ggg', 'hhh'].map((letters) =>

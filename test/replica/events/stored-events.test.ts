@@ -142,7 +142,7 @@ describe('stored events', () => {
     );
   });
 
-  it('O13: of a sink that nobody declares go in bounded steps, and leave nothing', () => {
+  it('of a sink that nobody declares go in bounded steps, and leave nothing', () => {
     const { documents, command, write } = site();
     write(eventLimits.droppedAtOnce + 10);
 

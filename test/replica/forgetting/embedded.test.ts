@@ -1,4 +1,4 @@
-/** An embedded site forgets. docs/internals/forgetting.md. */
+/** An embedded site forgets. */
 
 import { cpSync, existsSync } from 'node:fs';
 import { readFile, stat, statfs, truncate, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { quiet, readAll, temporaryFolder, twoFolders } from '../replicas.ts';
 import { addPeople, eraseLeavers, expectOthers, forgotten, open, secrets, writingUntil } from './people.ts';
 
 describe('an embedded site', () => {
-  it('X20, X25: forgets while it takes writes, in its folder and in copies of it', async () => {
+  it('forgets while it takes writes, in its folder and in copies of it', async () => {
     await using folder = await temporaryFolder();
     await using copies = await twoFolders();
     await using first = await open({ folder: folder.path });
@@ -35,7 +35,7 @@ describe('an embedded site', () => {
     expect([again.replica.id, again.replica.forgetting.status().isDone]).toEqual([site.replica.id, true]);
   });
 
-  it('X21, X27: finishes, and loses nothing, from the files that a kill leaves after any commit', async () => {
+  it('finishes, and loses nothing, from the files that a kill leaves after any commit', async () => {
     await using folders = await twoFolders();
     await using site = await open({ folder: folders.a });
     await addPeople(site, 40);
@@ -60,7 +60,7 @@ describe('an embedded site', () => {
     }
   });
 
-  it('X21: serves many requests with one round, and later ones with another', async () => {
+  it('serves many requests with one round, and later ones with another', async () => {
     await using folder = await temporaryFolder();
     const lines: string[] = [];
     await using site = await open({ folder: folder.path, logger: { ...quiet, info: (_, line) => lines.push(line) } });
@@ -74,7 +74,7 @@ describe('an embedded site', () => {
     expect([2, 3]).toContain(lines.filter((line) => line.includes('forgotten')).length);
   });
 
-  it.each(['linux', 'win32'])('X25: completes the copies that are under way, by the steps for %s', async (value) => {
+  it.each(['linux', 'win32'])('completes the copies that are under way, by the steps for %s', async (value) => {
     await using folders = await twoFolders();
     await using site = await open({ folder: folders.a });
     const { platform } = process;
@@ -99,7 +99,7 @@ describe('an embedded site', () => {
     expect(Object.keys(readAll(again, 'notes'))).toEqual(notes);
   });
 
-  it('X30: reports a disk without room for a second file, and finishes once it has room', async () => {
+  it('reports a disk without room for a second file, and finishes once it has room', async () => {
     await using folder = await temporaryFolder();
     await using site = await open({ folder: folder.path });
     const file = join(folder.path, 'replica.mdb');
@@ -114,7 +114,7 @@ describe('an embedded site', () => {
     await forgotten(site);
   });
 
-  it('X24: drops only the operations of erased documents from too-late.ndjson, also in a torn line', async () => {
+  it('drops only the operations of erased documents from too-late.ndjson, also in a torn line', async () => {
     await using folder = await temporaryFolder();
     const file = join(folder.path, 'too-late.ndjson');
     const operations = [{ set: 'name', value: ['a"]\\', []] }];

@@ -1,4 +1,4 @@
-/** Replicas on a real Redis forget. docs/internals/forgetting.md. */
+/** Replicas on a real Redis forget. */
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { StoreOptions } from '../../../replica/store/store.ts';
@@ -24,7 +24,7 @@ const logOf = ({ replica }: OpenReplica) => replica.status.version[0]?.log;
 
 describe('a site on Redis', () => {
   it.each(['Redis', 'a bucket'])(
-    'X22, X26, X28, X32: forgets during writes with snapshots in %s, and outlives Redis',
+    'X28: forgets during writes with snapshots in %s, and outlives Redis',
     async (place) => {
       await using folders = await twoFolders();
       const bucket = place === 'Redis' ? undefined : new MemoryBucket();
@@ -59,7 +59,7 @@ describe('a site on Redis', () => {
     },
   );
 
-  it('X29: leaves nothing in the node of a stream that later entries would share', async () => {
+  it('leaves nothing in the node of a stream that later entries would share', async () => {
     await using a = await join('a');
     await addPeople(a, 6);
     await eraseLeavers(a, 6);
@@ -74,7 +74,7 @@ describe('a site on Redis', () => {
     expect(await tracesOf(secrets, { redis: redis.client })).toEqual([]);
   });
 
-  it.each(['a', 'b'])('X27, X30: names the replica %s that is away, which finishes on its return', async (name) => {
+  it.each(['a', 'b'])('names the replica %s that is away, which finishes on its return', async (name) => {
     await using folders = await twoFolders();
     await using a = await join('a', folders.a);
     await using b = await join(name, folders.b);
@@ -93,7 +93,7 @@ describe('a site on Redis', () => {
     expectOthers(back, 100);
   });
 
-  it('X31: loses no write if a replica that was away heals the log first', async () => {
+  it('loses no write if a replica that was away heals the log first', async () => {
     await using folders = await twoFolders();
     await using a = await join('a', folders.a);
     await using b = await join('b', folders.b);
@@ -117,7 +117,7 @@ describe('a site on Redis', () => {
     expect(await tracesOf(secrets, { folders: [folders.a, folders.b], redis: redis.client })).toEqual([]);
   });
 
-  it('X27: a replica forgets that starts from a copy from before the request', async () => {
+  it('a replica forgets that starts from a copy from before the request', async () => {
     await using folders = await twoFolders();
     await using a = await join('a', folders.a);
     await addPeople(a, 100);
@@ -142,7 +142,7 @@ describe('a site on Redis', () => {
     expectOthers(b, 100);
   });
 
-  it('X30: reports a bucket that is away, and finishes once it is back', async () => {
+  it('reports a bucket that is away, and finishes once it is back', async () => {
     const bucket = new MemoryBucket();
     await using a = await join('a', undefined, { snapshotBucket: bucket });
     await addPeople(a, 20);

@@ -1,6 +1,6 @@
 /**
- * Data folders as earlier versions left them. An adapter that writes other bytes, or does not read these, loses what a user stored:
- * see golden.ts.
+ * Data folders as earlier versions left them. An adapter that writes other bytes, or does not read these, loses what a
+ * user stored: see golden.ts.
  */
 
 import { once } from 'node:events';
@@ -66,7 +66,7 @@ describe('golden data folders', () => {
     const written = (await rawRecords(path)).map((record) => [nameOf(record), record.value.toString('hex')]);
 
     const expected = golden.folders[`${kind} 2`];
-    // P98. The last line of the clean mark differs from file to file.
+    // The last line of the clean mark differs from file to file.
     const lastLine = Buffer.from(`\n${await identityOfFile(join(path, storeFile))}`).toString('hex');
     expect(Object.fromEntries(written)).toEqual({ ...expected, [cleanMarkName]: expected[cleanMarkName] + lastLine });
   });
@@ -97,7 +97,7 @@ describe('golden data folders', () => {
     expect(await journal.known()).toEqual(known);
   });
 
-  it.each(kinds)('%s: the golden evictions can be read; its clean mark is not of this file (P98)', async (kind) => {
+  it.each(kinds)('%s: the golden evictions can be read; its clean mark is not of this file', async (kind) => {
     const { journal } = await openFolder(await goldenFolder(kind), { namespace: namespaces[kind], kind });
 
     expect(await journal.loadEvictions()).toEqual(evictions);

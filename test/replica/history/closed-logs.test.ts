@@ -9,7 +9,7 @@ const marksOf = (log: string, last: number): ClosedMark[] =>
   Array.from({ length: last + 1 }, (_, position) => ({ position, mark: mark(log, position) }));
 const head = (log: string, position: number) => ({ log, position, mark: mark(log, position) });
 
-it('P43: the ancestors of a new log are those of the healer’s log and that log itself, and no log closed beside them', () => {
+it('the ancestors of a new log are those of the healer’s log and that log itself, and no log closed beside them', () => {
   const first = closeLogs([], head('k', 5), marksOf('k', 5), undefined);
   const beside = [{ log: 'j', position: 2, marks: [{ position: 2, mark: mark('j', 2) }] }];
 
@@ -37,7 +37,7 @@ it('P43: the ancestors of a new log are those of the healer’s log and that log
   );
 });
 
-it('P43: all ancestors are kept, and only the newest of the logs closed beside them', () => {
+it('all ancestors are kept, and only the newest of the logs closed beside them', () => {
   const ids = Array.from({ length: logLimits.closedLogsBeside + 5 }, (_, index) => `m${index}`);
   const line = ids.map((log) => ({ log: `line-${log}`, position: 1, marks: [{ position: 1, mark: mark(log, 1) }] }));
   const beside = ids.map((log) => ({ log, position: 0, marks: [] }));
@@ -48,13 +48,13 @@ it('P43: all ancestors are kept, and only the newest of the logs closed beside t
   expect(closed.filter((one) => !isAncestor(one)).map(({ log }) => log)).toEqual([...ids.slice(6), 'n']);
 });
 
-it('P43: if Redis holds an older state of the healer’s own log, that log is closed once', () => {
+it('if Redis holds an older state of the healer’s own log, that log is closed once', () => {
   const closed = closeLogs([], head('l', 9), marksOf('l', 9), { log: 'l', closedLogs: [] });
 
   expect(closed.map(({ log, position }) => [log, position])).toEqual([['l', 9]]);
 });
 
-it('P43: the newest chain hashes are kept without gaps, older ones at growing distances', () => {
+it('the newest chain hashes are kept without gaps, older ones at growing distances', () => {
   const [closed] = closeLogs([], head('l', 100_000), marksOf('l', 100_000), undefined);
   const positions = closed?.marks.map(({ position }) => position) ?? [];
 
@@ -64,7 +64,7 @@ it('P43: the newest chain hashes are kept without gaps, older ones at growing di
   expect(positions.at(-1)).toBeLessThan(50_000);
 });
 
-it('P43: a history knows the chain hashes of its log, and those that are kept of its ancestors', () => {
+it('a history knows the chain hashes of its log, and those that are kept of its ancestors', () => {
   const closed = closeLogs([], head('k', 5), marksOf('k', 5).slice(3), { log: 'm', closedLogs: [] });
   const history = new LogHistory('l', (position) => (position <= 3 ? mark('l', position) : undefined), closed);
 
@@ -76,7 +76,7 @@ it('P43: a history knows the chain hashes of its log, and those that are kept of
   expect(history.has('m', 0, markAtStart('m'))).toBe(false);
 });
 
-it('P50: a position in an ancestor belongs to the history up to where it was closed, if its chain hash matches or is not kept', () => {
+it('a position in an ancestor belongs to the history up to where it was closed, if its chain hash matches or is not kept', () => {
   // The entry that ends at 900 has three transactions.
   const marks = marksOf('k', 1_000).filter(({ position }) => position !== 898 && position !== 899);
   const closed = closeLogs([], head('k', 1_000), marks, { log: 'm', closedLogs: [] });

@@ -36,7 +36,7 @@ const headAt = (entries: readonly KnownEntry[], position: number): Head => ({
 
 const writers = (maximum: number) => fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: maximum });
 
-it('P42: a context that is cut for a diverged history covers the same transactions', async () => {
+it('a context that is cut for a diverged history covers the same transactions', async () => {
   const cases = fc.record({
     common: writers(12),
     own: writers(12),
@@ -77,7 +77,7 @@ it('P42: a context that is cut for a diverged history covers the same transactio
   );
 });
 
-it('P42: a context at position 0 of a log that grew from another names what that log began with', () => {
+it('a context at position 0 of a log that grew from another names what that log began with', () => {
   const histories = new SeenHistories();
   histories.addBase(markAtStart('log'), new Map([['a', 7]]));
   const cutFor = (isShared: boolean) => histories.cutterFor({ has: () => isShared });
@@ -86,7 +86,7 @@ it('P42: a context at position 0 of a log that grew from another names what that
   expect(cutFor(true)(madeAt(0), headAt([], 0))).toEqual(contextAt(0));
 });
 
-it('P42: a context from a log that the other history does not know names everything that it saw by origin', () => {
+it('a context from a log that the other history does not know names everything that it saw by origin', () => {
   const seen = entriesOf('log', ['a', 'b', 'a', 'c']);
   const histories = new SeenHistories();
   histories.addBase(headAt(seen, 2).mark, originsAfter(seen.slice(0, 2)));
@@ -105,14 +105,14 @@ it('P42: a context from a log that the other history does not know names everyth
   });
 });
 
-it('P42: a context whose position the other history shares stays unchanged', () => {
+it('a context whose position the other history shares stays unchanged', () => {
   const seen = entriesOf('log', ['a', 'b']);
   const made = madeAt(2);
 
   expect(new SeenHistories().cutterFor({ has: () => true })(made, headAt(seen, 2))).toBe(made.context);
 });
 
-it('P42: a context whose own chain hash is forgotten is cut at the next one that is known', () => {
+it('a context whose own chain hash is forgotten is cut at the next one that is known', () => {
   const seen = entriesOf('log', ['a', 'b', 'a', 'c']);
   const histories = new SeenHistories();
   histories.addBase(headAt(seen, 3).mark, originsAfter(seen.slice(0, 3)));

@@ -13,7 +13,7 @@ async function startHolder(path: string): Promise<Child> {
   return child;
 }
 
-describe('P15: a data folder has one holder', () => {
+describe('a data folder has one holder', () => {
   it('tells a second process which one has it, and since when', async () => {
     const path = await newPath();
     await openFolder(path);
@@ -65,7 +65,7 @@ describe('P15: a data folder has one holder', () => {
   });
 });
 
-describe('P16: a data folder never changes its kind', () => {
+describe('a data folder never changes its kind', () => {
   it('embedded: opens for a replica of a Redis together with its site, until the site has moved', async () => {
     const path = await newPath();
     const embedded = await openEmbedded(path);

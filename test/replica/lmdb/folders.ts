@@ -52,7 +52,7 @@ export async function damage(
   await root.close();
 }
 
-/** P92. Leaves a closed folder as earlier versions did, which did not say which documents they know. */
+/** Leaves a closed folder as earlier versions did, which did not say which documents they know. */
 export const forgetDocumentFormat = (path: string): Promise<void> =>
   damage(path, 'meta', (value) => {
     if (!value.includes('"documentFormat"')) return value;

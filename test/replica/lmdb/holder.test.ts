@@ -23,7 +23,7 @@ const socketsIn = async (folder: string) => (await readdir(folder)).filter((name
 itWithUnix('sockets in folders').each([
   ['short', 'data'],
   ['long', 'a'.repeat(120)],
-])('P15: on macOS, a socket in the folder holds a %s path, whatever the temporary folder', async (_, name) => {
+])('on macOS, a socket in the folder holds a %s path, whatever the temporary folder', async (_, name) => {
   await using scratch = await temporaryFolder();
   await using temporary = await temporaryFolder();
   const folder = join(scratch.path, name);
@@ -62,7 +62,7 @@ it('on macOS, eight stores that commit at once hold at most six locks', async ()
   await Promise.all(stores.map((store) => store.close()));
 });
 
-it('P15: on Windows, a named pipe holds a folder of any length, and not its copy', async () => {
+it('on Windows, a named pipe holds a folder of any length, and not its copy', async () => {
   await using scratch = await temporaryFolder();
   const [folder, copy] = [join(scratch.path, 'a'.repeat(120)), join(scratch.path, 'copy')];
   // Other systems take the name of a pipe for that of a file in the working directory.

@@ -28,7 +28,7 @@ async function underTest(path: string): Promise<JournalUnderTest> {
   };
 }
 
-describe('P17: the journal', () => {
+describe('the journal', () => {
   it('refuses transactions beyond its limit, and accepts them once there is room, also after a restart', async () => {
     const path = await newPath();
     const options = { journalBytes: 10_000 };
@@ -87,7 +87,7 @@ describe('P17: the journal', () => {
   });
 });
 
-describe('P98: the clean mark', () => {
+describe('the clean mark', () => {
   const mark = { origin: 'a.x', number: 12, secret: 'abc' };
 
   async function closedCleanly(): Promise<string> {

@@ -20,7 +20,7 @@ describe('the embedded log', () => {
     expect((await openEmbedded(path)).log.format).toBe(6);
   });
 
-  it('P14: keeps the newest entries that fit, and all that the table lacks', async () => {
+  it('keeps the newest entries that fit, and all that the table lacks', async () => {
     const path = await newPath();
     const options = { embeddedLogBytes: 10_000 };
     const { log, tables, close } = await openEmbedded(path, options);
@@ -107,7 +107,7 @@ async function headOf(log: Log): Promise<Head> {
 }
 
 describe('a read during an append', () => {
-  it('P8: returns nothing beyond the reported head', async () => {
+  it('returns nothing beyond the reported head', async () => {
     const { log } = await openEmbedded(await newPath());
     await log.create('log');
     let head = start;

@@ -13,7 +13,7 @@ vi.mock('node:fs/promises', async (original) => ({ ...(await original()), statfs
 it.for([
   ['linux', 1],
   ['win32', 2],
-] as const)('X25: on %s, needs room for %i more of the file', async ([platform, copies]) => {
+] as const)('on %s, needs room for %i more of the file', async ([platform, copies]) => {
   await using folder = await temporaryFolder();
   const store = new Store(folder.path);
   await using _store = { [Symbol.asyncDispose]: () => store.close() };

@@ -5,7 +5,7 @@ import { Store, type Write } from '../../../replica/lmdb/store.ts';
 import { turns } from '../../../replica/store/machine.ts';
 import { temporaryFolder } from '../replicas.ts';
 
-it('X25: a rewritten file has each put and removal that came meanwhile, before or behind the copy', async () => {
+it('a rewritten file has each put and removal that came meanwhile, before or behind the copy', async () => {
   await using folder = await temporaryFolder();
   const store = new Store(folder.path);
   const tables = ['one', 'other'].map((name) => store.table(name));

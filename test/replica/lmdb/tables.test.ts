@@ -33,7 +33,7 @@ describe('P33: a folder', () => {
     await expect(again.tables.load()).rejects.toMatchObject({ code: 'MALFORMED_BYTES' });
   });
 
-  it('P86: names a document with a damaged record, whichever byte is damaged, and returns all others', async () => {
+  it('names a document with a damaged record, whichever byte is damaged, and returns all others', async () => {
     const path = await newPath();
     await using disk = await underTest(path);
     const state = Buffer.from('any bytes that are a state');
@@ -69,36 +69,32 @@ describe('P33: a folder', () => {
     }
   });
 
-  it.each([0, 1, 700, 1_999])(
-    'Q94: names record %i among many that a walk skips, if only it is damaged',
-    async (at) => {
-      const path = await newPath();
-      await using disk = await underTest(path);
-      const documents = Array.from({ length: 2_000 }, (_, car) => ({
-        collection: 'cars',
-        id: String(10_000 + car),
-        state: Buffer.alloc(1 + (car % 300), `car ${car}`),
-        removed: undefined,
-      }));
-      const table = disk.tables.begin();
-      await table.write({ documents, origins, runs: [], whole });
-      const skips = vi.fn(() => true);
-      table.walk?.('cars', '', () => expect.unreachable(), skips);
-      expect(skips).toHaveBeenCalledTimes(2_000);
-      await disk[Symbol.asyncDispose]();
-      const record =
-        (await rawRecords(path)).filter(({ table }) => table === 'kept-states')[at] ?? expect.unreachable();
-      const value = Buffer.from(record.value.map((one, byte, all) => (byte === all.length - 1 ? one ^ 0x80 : one)));
-      await putRaw(path, [{ ...record, value }]);
+  it.each([0, 1, 700, 1_999])('names record %i among many that a walk skips, if only it is damaged', async (at) => {
+    const path = await newPath();
+    await using disk = await underTest(path);
+    const documents = Array.from({ length: 2_000 }, (_, car) => ({
+      collection: 'cars',
+      id: String(10_000 + car),
+      state: Buffer.alloc(1 + (car % 300), `car ${car}`),
+      removed: undefined,
+    }));
+    const table = disk.tables.begin();
+    await table.write({ documents, origins, runs: [], whole });
+    const skips = vi.fn(() => true);
+    table.walk?.('cars', '', () => expect.unreachable(), skips);
+    expect(skips).toHaveBeenCalledTimes(2_000);
+    await disk[Symbol.asyncDispose]();
+    const record = (await rawRecords(path)).filter(({ table }) => table === 'kept-states')[at] ?? expect.unreachable();
+    const value = Buffer.from(record.value.map((one, byte, all) => (byte === all.length - 1 ? one ^ 0x80 : one)));
+    await putRaw(path, [{ ...record, value }]);
 
-      await using again = await underTest(path);
-      const loaded = await again.tables.load();
-      expect(() => loaded?.table.walk?.('cars', '', () => true, skips)).toThrow(`document "${10_000 + at}"`);
-      expect(() => loaded?.table.walk?.('cars', String(10_000 + at), () => true, skips)).not.toThrow();
-    },
-  );
+    await using again = await underTest(path);
+    const loaded = await again.tables.load();
+    expect(() => loaded?.table.walk?.('cars', '', () => true, skips)).toThrow(`document "${10_000 + at}"`);
+    expect(() => loaded?.table.walk?.('cars', String(10_000 + at), () => true, skips)).not.toThrow();
+  });
 
-  it('P86: does not take a record whose first byte is damaged for a state without a checksum', async () => {
+  it('does not take a record whose first byte is damaged for a state without a checksum', async () => {
     const path = await newPath();
     await using disk = await underTest(path);
     const documents = [{ collection: 'cars', id: 'vw', state: Buffer.from('a state'), removed: undefined }];
@@ -112,7 +108,7 @@ describe('P33: a folder', () => {
   });
 });
 
-describe('Q83: documents in the order of their keys', () => {
+describe('documents in the order of their keys', () => {
   const documentOf = (collection: string, id: string, state: Buffer | undefined) => ({
     collection,
     id,

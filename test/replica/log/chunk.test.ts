@@ -25,7 +25,7 @@ const plain = (chunk: Chunk) => ({
   records: chunk.records.map(({ collection, id, state }) => ({ collection, id, value: documentValue(state) })),
 });
 
-describe('P26: a chunk as bytes', () => {
+describe('a chunk as bytes', () => {
   const removed = [{ collection: 'cars', id: 'opel', position: 41, time: 2_000_000 }];
   const end = { collection: 'cars', id: 'vw' };
   const records = [document('bmw'), document('vw')];
@@ -63,7 +63,7 @@ describe('P26: a chunk as bytes', () => {
   });
 });
 
-describe('P27: the chunk of a document in a site of format 1', () => {
+describe('the chunk of a document in a site of format 1', () => {
   it('is by FNV-1a over collection, a zero and id, in code units', async () => {
     // An independent implementation, over the bytes of UTF-16LE.
     const byBytes = (text: string) => {

@@ -21,7 +21,7 @@ const manifest: Manifest = {
   closedLogs: [{ log: 'older', position: 31, marks: [{ position: 31, mark: markAtStart('31') }] }],
 };
 
-describe('P20: the manifest as bytes', () => {
+describe('the manifest as bytes', () => {
   it('is the same after encoding and decoding', () => {
     expect(decodeManifest(encodeManifest(manifest))).toEqual(manifest);
     const first = { ...manifest, before: undefined, closedLogs: [] };

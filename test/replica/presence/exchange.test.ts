@@ -27,7 +27,7 @@ describe('the exchange', () => {
     expect([replica.channel, site.timers.pending]).toEqual([undefined, 0]);
   });
 
-  it('E2: merges the changes of all rooms into 20 messages a second', () => {
+  it('merges the changes of all rooms into 20 messages a second', () => {
     const { site, a, b, reader } = twoReplicas();
     const visitors = Array.from({ length: 10 }, (_, index) => a.join(`room ${index}`, 'bob'));
     const readers = visitors.map((_, index) => b.read(`room ${index}`));
@@ -42,7 +42,7 @@ describe('the exchange', () => {
     expect([reader, ...readers].map(({ shown }) => shown)).toEqual([['ann: 0'], ...readers.map(() => ['bob: 90'])]);
   });
 
-  it('E8: sends a replica only the rooms that it reads, for as long as it reads them', () => {
+  it('sends a replica only the rooms that it reads, for as long as it reads them', () => {
     const { site, a, b, ann, reader } = twoReplicas();
     a.join('other', 'bob');
     b.presence.rooms.stopReading('room', reader);
@@ -53,7 +53,7 @@ describe('the exchange', () => {
     expect(b.presence.figures).toMatchObject({ rooms: 0, remoteMembers: 0 });
   });
 
-  it('E9: asks once for the whole room after a gap, and nobody leaves meanwhile', () => {
+  it('asks once for the whole room after a gap, and nobody leaves meanwhile', () => {
     const { site, a, b, reader } = twoReplicas();
     site.delays = () => [];
     a.join('room', 'bob');
@@ -65,7 +65,7 @@ describe('the exchange', () => {
     expect([b.presence.figures.gaps, reader.events.flatMap(({ left }) => left)]).toEqual([1, []]);
   });
 
-  it('E2: learns from a heartbeat that the last message was lost', () => {
+  it('learns from a heartbeat that the last message was lost', () => {
     const { site, ann, reader } = twoReplicas();
     site.delays = () => [];
     ann.leave('room');
@@ -75,7 +75,7 @@ describe('the exchange', () => {
     expect(reader.shown).toEqual([]);
   });
 
-  it('E2: drops the members of a silent replica, which goes on showing its own, and takes them back', () => {
+  it('drops the members of a silent replica, which goes on showing its own, and takes them back', () => {
     const { site, a, b, reader } = twoReplicas();
     b.join('room', 'bob');
     const atA = a.read('room');
@@ -91,7 +91,7 @@ describe('the exchange', () => {
     expect([...atA.shown, ...reader.shown]).toEqual(['ann: 0', 'bob: 0', 'ann: 0', 'bob: 0']);
   });
 
-  it('E2: drops the members of a replica at once when it says goodbye', async () => {
+  it('drops the members of a replica at once when it says goodbye', async () => {
     const { site, a, reader } = twoReplicas();
     await a.presence.close();
     site.timers.advance(5);
@@ -110,7 +110,7 @@ describe('the exchange', () => {
   });
 });
 
-describe('E10: the first event of a room', () => {
+describe('the first event of a room', () => {
   /** @returns the virtual milliseconds that it waits, and the number of its members */
   async function firstEvent(site: TestSite, { presence }: TestReplica, room: string) {
     const begun = site.timers.now();
@@ -168,7 +168,7 @@ describe('foreign messages', () => {
     expect(reader.shown).toEqual(['ann: 0', 'eve: 1']);
   });
 
-  it('E5: cannot change or remove the members of another replica', () => {
+  it('cannot change or remove the members of another replica', () => {
     const { site, b, ann, reader } = twoReplicas();
     const bob = b.join('room', 'bob');
     const members = [[ann.key, 'eve', '1'] as const, [bob.key, 'eve', '1'] as const];

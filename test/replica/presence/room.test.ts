@@ -9,7 +9,7 @@ const refusal = (code: string, words: string) =>
   expect.objectContaining({ code, message: expect.stringContaining(words) });
 const times = (count: number) => Array.from({ length: count }, (_, index) => index);
 
-describe('E4: the events of a room', () => {
+describe('the events of a room', () => {
   /** @param milliseconds that the readers take for an event @returns the number of events in ten seconds of moves */
   function eventsOfMoves(milliseconds: number, others = 0): number {
     const site = new TestSite();
@@ -37,7 +37,7 @@ describe('E4: the events of a room', () => {
     expect([eventsOfMoves(0, 48), eventsOfMoves(0, 49), eventsOfMoves(20, 49)]).toEqual([200, 100, 56]);
   });
 
-  it('E12: are waited for by a member of a crowded room only', () => {
+  it('are waited for by a member of a crowded room only', () => {
     const replica = new TestSite().add();
     const ann = replica.join('room', 'ann');
     for (const index of times(48)) replica.join('room', `user ${index}`);

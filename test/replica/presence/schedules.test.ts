@@ -96,7 +96,7 @@ function expectAllAgree(schedule: Schedule, when: string): void {
   expect([readings.map(({ reader }) => reader.shown), lastEvents], when).toEqual([expected, expected]);
 }
 
-it('E2, E8, E9: once faults end, every reader has exactly the members of all running replicas', () => {
+it('once faults end, every reader has exactly the members of all running replicas', () => {
   let gaps = 0;
   for (let number = 0; number < scaled(150); number += 1) {
     const schedule = new Schedule(seed * 1_000_000 + number);

@@ -93,7 +93,7 @@ describe('a reader that resumes', () => {
 });
 
 describe('changeBetween', () => {
-  it('L3: leads from any result to any later one in one change', async () => {
+  it('leads from any result to any later one in one change', async () => {
     await fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
@@ -116,7 +116,7 @@ describe('changeBetween', () => {
     );
   });
 
-  it('L3, L36: does so for lists of many nodes, too', async () => {
+  it('L36: does so for lists of many nodes, too', async () => {
     const turn = fc.array(fc.tuple(fc.nat({ max: 399 }), fc.nat({ max: 9 })), { minLength: 1, maxLength: 20 });
     await fc.assert(
       fc.property(fc.array(turn, { maxLength: 6 }), fc.boolean(), (turns, isCut) => {
@@ -151,7 +151,7 @@ describe('changeBetween', () => {
     );
   });
 
-  it('L3: is as small as the change of a single turn', async () => {
+  it('is as small as the change of a single turn', async () => {
     await fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);

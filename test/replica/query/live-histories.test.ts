@@ -126,19 +126,19 @@ describe('live queries and indexes', () => {
   });
 
   it(
-    'L1, L2, L4, L12, L19, L20, L21, P95: equal a fresh query after every turn, with one minimal event each',
+    'L1, L21: equal a fresh query after every turn, with one minimal event each',
     () => assertHistories(property),
     historiesMilliseconds,
   );
 
   it(
-    'L21, L59, Q51, Q52: equal a fresh query after every turn over compound indexes and indexes of members',
+    'L21: equal a fresh query after every turn over compound indexes and indexes of members',
     () => assertHistories(on(boards), 1 / 5),
     historiesMilliseconds,
   );
 
   it(
-    'L21, Q61, Q62: equal a fresh query after every turn if they search',
+    'L21: equal a fresh query after every turn if they search',
     () => assertHistories(on(texts), 1 / 10),
     historiesMilliseconds,
   );

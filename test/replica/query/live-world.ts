@@ -33,7 +33,7 @@ export type Step =
    */
   | { readonly kind: 'prepare'; readonly question: Question }
   /**
-   * P95. Does some steps of a swap without a list of changes, and swaps after the last; if there is none,
+   * Does some steps of a swap without a list of changes, and swaps after the last; if there is none,
    * begins with one.
    */
   | { readonly kind: 'replace'; readonly steps: number; readonly ownSteps: number }

@@ -69,7 +69,7 @@ function carryOut(writer: DocumentWriter, collection: string, one: Write): reado
   return [];
 }
 
-/** L57. A client that does not see every document, nor every field. */
+/** A client that does not see every document, nor every field. */
 const restricted: Sight = { visible: { kind: 'lte', path: ['n'], value: 3 }, hidden: [['views']] };
 
 const copiesOf = (collection: string) => [
@@ -134,7 +134,7 @@ async function checkCopies(site: Site, copies: readonly KeptCopy[]): Promise<voi
 }
 
 describe('changes', () => {
-  it('L51, L52, L53, L57: lead a client that pages at random moments to the result of a query', async () => {
+  it('lead a client that pages at random moments to the result of a query', async () => {
     await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         await using folder = await temporaryFolder();
@@ -150,7 +150,7 @@ describe('changes', () => {
     );
   }, 120_000);
 
-  it('L60, L69: lead there a client whose pages take several steps, between which others write', async () => {
+  it('lead there a client whose pages take several steps, between which others write', async () => {
     await using folder = await temporaryFolder();
     await using a = await openEmbedded(folder.path);
     const count = 1_500;
@@ -173,7 +173,7 @@ describe('changes', () => {
     }
   });
 
-  it('L53: go on for a client whose token is from before the first write after a start', async () => {
+  it('go on for a client whose token is from before the first write after a start', async () => {
     await using folder = await temporaryFolder();
     {
       await using first = await openEmbedded(folder.path);
@@ -187,7 +187,7 @@ describe('changes', () => {
     expect([copy.has, copy.initial]).toEqual([copy.shouldHave(a), 1]);
   });
 
-  it('L57: send an evicted document again after a write to a hidden field', async () => {
+  it('send an evicted document again after a write to a hidden field', async () => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -205,7 +205,7 @@ describe('changes', () => {
     expect(copy.has).toEqual({ a: '{"n":1}', b: '{"n":1}' });
   });
 
-  it('L52, L57: lead there a client that pages at random moments while its replica is cut off, and afterwards', async () => {
+  it('lead there a client that pages at random moments while its replica is cut off, and afterwards', async () => {
     await using redis = await startRedis();
     await using proxy = await startProxy(redis);
     await using folder = await temporaryFolder();
@@ -238,7 +238,7 @@ describe('changes', () => {
     await fc.assert(property, { numRuns: scaled(1), endOnFailure: true });
   }, 120_000);
 
-  it('L52, L57: send a journaled write that undoes another, and the removal of a journaled document', async () => {
+  it('send a journaled write that undoes another, and the removal of a journaled document', async () => {
     await using redis = await startRedis();
     await using proxy = await startProxy(redis);
     await using folder = await temporaryFolder();
@@ -255,7 +255,7 @@ describe('changes', () => {
     expect([copy.has, copy.initial]).toEqual([{ a: '{"n":1}' }, 1]);
   });
 
-  it('L50, L51: lead there a client that switches between replicas, which restart from snapshots and disks', async () => {
+  it('lead there a client that switches between replicas, which restart from snapshots and disks', async () => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     const timing = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0, leaseMilliseconds: 500, keepMilliseconds: 50 };
@@ -276,7 +276,7 @@ describe('changes', () => {
     }
   }, 120_000);
 
-  it('L52, L53: lead there a client that reads while its replica is cut off, and after the log was lost and healed', async () => {
+  it('lead there a client that reads while its replica is cut off, and after the log was lost and healed', async () => {
     await using redis = await startRedis();
     await using proxy = await startProxy(redis);
     await using folder = await temporaryFolder();

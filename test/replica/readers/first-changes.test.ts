@@ -38,7 +38,7 @@ async function filled(path: string): Promise<OpenReplica> {
   return await openEmbedded(path, 'a', indexes);
 }
 
-it.each(readers)('L54: a new copy that an index finds by %s has the same pages without the order', async (_, sight) => {
+it.each(readers)('a new copy that an index finds by %s has the same pages without the order', async (_, sight) => {
   await using folder = await temporaryFolder();
   await using a = await filled(folder.path);
   using built = vi.spyOn(Prefix.prototype, 'touchesAfter');
@@ -59,7 +59,7 @@ it.each(readers)('L54: a new copy that an index finds by %s has the same pages w
   expect(readPages()).toEqual(without);
 });
 
-it.each(readers)('L54, L60: such a copy by %s gets what is written before the order is whole', async (_, sight) => {
+it.each(readers)('such a copy by %s gets what is written before the order is whole', async (_, sight) => {
   await using folder = await temporaryFolder();
   await using a = await filled(folder.path);
   const copy = new KeptCopy('cars', mine, sight);

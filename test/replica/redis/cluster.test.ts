@@ -22,7 +22,7 @@ const key = '{test}:log';
 
 // Most of their time is spent in waiting for the nodes to agree.
 describe.concurrent('a cluster', () => {
-  it('P60: is found from any node, and the node that owns the slot receives the appends', async ({ expect }) => {
+  it('is found from any node, and the node that owns the slot receives the appends', async ({ expect }) => {
     await using cluster = await startRedisCluster();
     const owner = await cluster.ownerOf(key);
 
@@ -40,7 +40,7 @@ describe.concurrent('a cluster', () => {
     expect(await away.log.head()).toMatchObject({ log: 'log' });
   });
 
-  it('P61, P62: is followed when the slot moves, with the log and the channels', async ({ expect }) => {
+  it('is followed when the slot moves, with the log and the channels', async ({ expect }) => {
     await using cluster = await startRedisCluster();
     await using one = await connectedSite(cluster.url);
     await using other = await connectedSite(cluster.url);
@@ -75,7 +75,7 @@ describe.concurrent('a cluster', () => {
     expect(await before.client.keys('*')).toEqual([]);
   });
 
-  it('P62: delivers messages on sharded channels, which only the owner of the slot carries', async ({ expect }) => {
+  it('delivers messages on sharded channels, which only the owner of the slot carries', async ({ expect }) => {
     await using cluster = await startRedisCluster();
     await using site = await connectedSite(cluster.url);
     const owner = await cluster.ownerOf(key);
@@ -91,7 +91,7 @@ describe.concurrent('a cluster', () => {
     await expect.poll(() => heard).toEqual(['a.x 1-1']);
   });
 
-  it('P62: delivers messages on plain channels if the server reports no others, like Redis 6.2', async ({ expect }) => {
+  it('delivers messages on plain channels if the server reports no others, like Redis 6.2', async ({ expect }) => {
     using _warned = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
     await using cluster = await startRedisCluster();
     for (const { client } of cluster.masters)
@@ -113,7 +113,7 @@ describe.concurrent('a cluster', () => {
   });
 
   it.for(['kill', 'pause'] as const)(
-    'P11, P60: continues at the replica that takes over when the owner is lost (%s)',
+    'continues at the replica that takes over when the owner is lost (%s)',
     async (fault, { expect }) => {
       await using cluster = await startRedisCluster({ replicas: true });
       await using site = await connectedSite(cluster.url);
@@ -139,7 +139,7 @@ describe.concurrent('a cluster', () => {
     },
   );
 
-  it('P60: reports the problem if no node answers, or none owns the slot', async ({ expect }) => {
+  it('reports the problem if no node answers, or none owns the slot', async ({ expect }) => {
     await using cluster = await startRedisCluster();
     const owner = await cluster.ownerOf(key);
     const slot = Number(await owner.client.cluster('KEYSLOT', key));

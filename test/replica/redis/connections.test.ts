@@ -34,14 +34,14 @@ async function refused(url: string): Promise<{ readonly problems: readonly strin
 const withUser = ({ url }: RedisServer, user: string) => url.replace('://', `://${user}@`);
 
 describe('a connection to Redis', () => {
-  it('P60: fails for a missing database, and writes to no other one', async () => {
+  it('fails for a missing database, and writes to no other one', async () => {
     await using server = await startRedis();
     const { problem } = await refused(`${server.url}/99`);
     expect(problem).toMatch(/no database with the number in REDIS_URL.*DB index is out of range/);
     expect(await server.client.dbsize()).toBe(0);
   });
 
-  it('P60: fails for a database that its user may not select', async () => {
+  it('fails for a database that its user may not select', async () => {
     await using server = await startRedis();
     await server.client.acl('SETUSER', 'tide', 'on', '>secret', '~*', '&*', '+@all', '-select');
     const { problem } = await refused(`${withUser(server, 'tide:secret')}/1`);
@@ -49,7 +49,7 @@ describe('a connection to Redis', () => {
     expect(await server.client.dbsize()).toBe(0);
   });
 
-  it('P60: succeeds once the database may be selected', async () => {
+  it('succeeds once the database may be selected', async () => {
     await using server = await startRedis();
     await server.client.acl('SETUSER', 'tide', 'on', '>secret', '~*', '&*', '+@all', '-select');
     const { log } = open(`${withUser(server, 'tide:secret')}/1`);
@@ -118,7 +118,7 @@ describe('a connection to Redis', () => {
     await rm(folder, { recursive: true });
   });
 
-  it('P11: is replaced if its replies are out of step with its commands', async () => {
+  it('is replaced if its replies are out of step with its commands', async () => {
     await using server = await startRedis();
     /** Sockets on which an extra answer comes before the next real one. */
     const disturbed = new Set<Socket>();

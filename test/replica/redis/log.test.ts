@@ -93,7 +93,7 @@ describe('entries in the stream', () => {
     expect(await log.head()).toMatchObject({ position: 1 });
   });
 
-  it('P8: are noticed if they are missing, at the beginning and in the middle', async () => {
+  it('are noticed if they are missing, at the beginning and in the middle', async () => {
     const server = await openServer();
     const log = await openLog(server.url);
     await log.create('log');
@@ -110,7 +110,7 @@ describe('entries in the stream', () => {
 });
 
 describe('a server that refuses writes', () => {
-  it('P7, P10: refuses an append as a whole when it is out of memory', async () => {
+  it('P10: refuses an append as a whole when it is out of memory', async () => {
     const server = await openServer();
     const log = await openLog(server.url);
     await log.create('log');
@@ -127,7 +127,7 @@ describe('a server that refuses writes', () => {
     expect(await append(log, ...transactions('a.x', 1, 3))).toHaveLength(1);
   });
 
-  it('P7, P10: refuses to create a log when it is out of memory', async () => {
+  it('P10: refuses to create a log when it is out of memory', async () => {
     const server = await openServer();
     const log = await openLog(server.url);
     await server.client.config('SET', 'maxmemory', '1');
@@ -159,7 +159,7 @@ describe('a server that refuses writes', () => {
     expect(await log.head()).toEqual(start);
   });
 
-  it('P10, P63, P81: refuses appends while keys have another type, until they are repaired', async () => {
+  it('P10: refuses appends while keys have another type, until they are repaired', async () => {
     const server = await openServer();
     const log = await openLog(server.url);
     await log.create('log');
@@ -174,7 +174,7 @@ describe('a server that refuses writes', () => {
     expect(await append(log, transaction('a.x', 1))).toHaveLength(1);
   });
 
-  it('P7: appends even if the user may not publish', async () => {
+  it('appends even if the user may not publish', async () => {
     const server = await openServer();
     await server.client.acl('SETUSER', 'writer', 'on', '>pass', '~*', '+@all', 'resetchannels');
     const log = await openLog(`redis://writer:pass@127.0.0.1:${server.port}`);
@@ -186,7 +186,7 @@ describe('a server that refuses writes', () => {
 });
 
 describe('a network that fails', () => {
-  it('P3, P10: an append with a lost answer has an unknown outcome, and is in the log once after a second try', async () => {
+  it('P10: an append with a lost answer has an unknown outcome, and is in the log once after a second try', async () => {
     const server = await openServer();
     await using proxy = await startProxy(server);
     const log = await openLog(`redis://127.0.0.1:${proxy.port}`);

@@ -24,7 +24,7 @@ const timing = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0 };
 const text = randomBytes(1_200_000).toString('hex');
 
 describe('a Redis that takes requests of 1 MiB at most', { timeout: 60_000 }, () => {
-  it('P99: gets larger writes and batches from a journal, and their snapshot, also after it was wiped', async () => {
+  it('gets larger writes and batches from a journal, and their snapshot, also after it was wiped', async () => {
     await using proxy = await startProxy(redis);
     await using folder = await temporaryFolder();
     const open = () => openOnRedis({ url: urlAt(proxy.port), name: 'a', path: folder.path, timing });

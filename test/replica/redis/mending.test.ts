@@ -1,4 +1,4 @@
-/** P63: replicas repair the keys beside the log from the log itself. */
+/** Replicas repair the keys beside the log from the log itself. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { batch, transaction, transactions } from '../../../replica/contracts/transactions.ts';
@@ -55,7 +55,7 @@ describe('a head that does not decode', () => {
     ['a mark that is none', { mark: Buffer.from([0, 200, 10]) }],
     ['an id that is none', { id: 'what is this' }],
     ['nothing right', { id: randomBytes(20), position: randomBytes(3), mark: randomBytes(40) }],
-  ])('P63: is repaired from the last entry by an append: %s', async (_, fields) => {
+  ])('is repaired from the last entry by an append: %s', async (_, fields) => {
     const { log, server, end } = await openDamaged();
     await server.client.hset('{test}:log', fields);
 
@@ -65,7 +65,7 @@ describe('a head that does not decode', () => {
     expect(await append(log, end)).toMatchObject([{ first: 5 }]);
   });
 
-  it('P63: is repaired if the stream continues after it', async () => {
+  it('is repaired if the stream continues after it', async () => {
     const { log, server, end } = await openDamaged();
     await server.client.hset('{test}:log', 'position', '3');
     const begin = { ...end, position: 0, mark: markAtStart('log') };
@@ -75,7 +75,7 @@ describe('a head that does not decode', () => {
     expect(await append(log, begin)).toMatchObject([{ first: 5, before: end.mark }]);
   });
 
-  it('P63: is repaired by a reader', async () => {
+  it('is repaired by a reader', async () => {
     const { log, server, end, entries } = await openDamaged();
     await server.client.hdel('{test}:log', 'id');
 
@@ -88,7 +88,7 @@ describe('a head that does not decode', () => {
     expect(await other.log.head()).toEqual(end);
   });
 
-  it('P63: is repaired if the whole log was trimmed', async () => {
+  it('is repaired if the whole log was trimmed', async () => {
     const site = await openDamaged();
     const { log, snapshots, server, end } = site;
     await nameSnapshot(site, end, end, { 'a.x': 3, 'b.x': 1 });
@@ -100,7 +100,7 @@ describe('a head that does not decode', () => {
     expect(await append(log, end)).toMatchObject([{ first: 5, before: end.mark }]);
   });
 
-  it('P63: stays unchanged if there is no source for its value', async () => {
+  it('stays unchanged if there is no source for its value', async () => {
     const { log, server, end } = await openDamaged();
     await server.client.hset('{test}:log', 'mark', 'x');
     const stored = await server.client.hgetall('{test}:log');
@@ -118,7 +118,7 @@ describe('last numbers by origin that do not decode', () => {
     ['one of them', ({ client }) => client.hset('{test}:origins', 'a.x', 'what is this')],
     ['bytes of any kind', ({ client }) => client.hset('{test}:origins', 'a.x', randomBytes(30))],
     ['all are gone', ({ client }) => client.del('{test}:origins')],
-  ])('P63: are repaired from the log, and nothing is appended twice: %s', async (_, damage) => {
+  ])('are repaired from the log, and nothing is appended twice: %s', async (_, damage) => {
     const { log, server, end } = await openDamaged();
     await damage(server);
     const again = () => log.append(batch(...transactions('a.x', 1, 4)), end, 'secret');
@@ -134,7 +134,7 @@ describe('last numbers by origin that do not decode', () => {
     );
   });
 
-  it('P63: are repaired from the snapshot and the entries since then, and valid ones are kept', async () => {
+  it('are repaired from the snapshot and the entries since then, and valid ones are kept', async () => {
     const site = await openDamaged();
     const { log, snapshots, server, end, entries } = site;
     const [, second] = entries;
@@ -153,7 +153,7 @@ describe('last numbers by origin that do not decode', () => {
     });
   });
 
-  it('P63: do not matter if no origin has such a name', async () => {
+  it('do not matter if no origin has such a name', async () => {
     const { log, server } = await openDamaged();
     const before = await log.origins();
     await server.client.hset('{test}:origins', '', 'x', 'no origin', '7\nsecret');
@@ -161,7 +161,7 @@ describe('last numbers by origin that do not decode', () => {
     expect(await log.origins()).toEqual(before);
   });
 
-  it('P63: stop appends if the log does not contain them', async () => {
+  it('stop appends if the log does not contain them', async () => {
     const { log, server, end } = await openDamaged();
     await server.client.hset('{test}:origins', 'a.x', 'what is this');
     await server.client.xdel('{test}:log:log', '2-0');
@@ -174,7 +174,7 @@ describe('last numbers by origin that do not decode', () => {
 });
 
 describe('values beside the log', () => {
-  it('P64: a lease without an expiry has no holder, and invalid names are removed from the list of generations', async () => {
+  it('a lease without an expiry has no holder, and invalid names are removed from the list of generations', async () => {
     const { snapshots, server, end } = await openDamaged();
     await server.client.set('{test}:lease:snapshot', 'for ever');
     await server.client.set('{test}:lease:keep', 'for ever');

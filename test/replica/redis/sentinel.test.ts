@@ -24,7 +24,7 @@ describe.concurrent('a master that sentinels watch', () => {
     ['kill', 3],
     ['pause', 1],
   ] as const)(
-    'P11, P60: is followed to the replica that takes over when it is lost (%s, by %i)',
+    'is followed to the replica that takes over when it is lost (%s, by %i)',
     async ([fault, count], { expect }) => {
       await using sentinels = await startSentinelSite(count);
       const { master, replica, url, masterPort } = sentinels;
@@ -51,7 +51,7 @@ describe.concurrent('a master that sentinels watch', () => {
     },
   );
 
-  it('P61: is left when another one takes over, although it still answers', async ({ expect }) => {
+  it('is left when another one takes over, although it still answers', async ({ expect }) => {
     await using sentinels = await startSentinelSite();
     const { master, replica, url, failOver } = sentinels;
     await using site = await connectedSite(url);
@@ -69,7 +69,7 @@ describe.concurrent('a master that sentinels watch', () => {
     expect(await positionsAtLast(site.log)).toEqual([2, 3]);
   });
 
-  it('P60: is never mistaken for a replica', async ({ expect }) => {
+  it('is never mistaken for a replica', async ({ expect }) => {
     await using sentinels = await startSentinelSite();
     const { master, replica } = sentinels;
     const { logger, said } = recordingLogger();
@@ -83,7 +83,7 @@ describe.concurrent('a master that sentinels watch', () => {
     expect(await site.log.head()).toBeUndefined();
   });
 
-  it('P60: is reported as missing if the sentinels do not know it, or are away', async ({ expect }) => {
+  it('is reported as missing if the sentinels do not know it, or are away', async ({ expect }) => {
     await using sentinels = await startSentinelSite();
     const { url } = sentinels;
     const { logger, said } = recordingLogger();

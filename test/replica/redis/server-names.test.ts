@@ -11,7 +11,7 @@ import { eventually } from '../../servers/wait.ts';
 import { temporaryFolder } from '../replicas.ts';
 import { connected, documentedRights, listenOnLoopback, quiet } from './sites.ts';
 
-it('P60, P99: stores chunks of any size on all nodes, also after a slot has moved', { timeout: 60_000 }, async () => {
+it('stores chunks of any size on all nodes, also after a slot has moved', { timeout: 60_000 }, async () => {
   await using folder = await temporaryFolder();
   const files = await writeCertificate(folder.path, 'redis', 'DNS:localhost');
   const [cert, key] = [await readFile(files.certificate), await readFile(files.key)];

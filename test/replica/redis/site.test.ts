@@ -27,7 +27,7 @@ function openSite(url: string, logger: Logger = quiet): RedisSite {
 }
 
 describe('the connection to Redis', () => {
-  it('P11: reports its loss when Redis is killed, and its return', async () => {
+  it('reports its loss when Redis is killed, and its return', async () => {
     const server = await openServer();
     const { log } = openSite(server.url);
     await connected(log);
@@ -40,7 +40,7 @@ describe('the connection to Redis', () => {
     expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
   });
 
-  it('P11: reports its loss when Redis is suspended with open sockets, and its return', async () => {
+  it('reports its loss when Redis is suspended with open sockets, and its return', async () => {
     const server = await openServer();
     const { log } = openSite(server.url);
     await connected(log);
@@ -52,22 +52,19 @@ describe('the connection to Redis', () => {
     expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
   });
 
-  it.each(['cut', 'freeze'] as const)(
-    'P11: reports its loss when the network fails (%s), and its return',
-    async (fault) => {
-      const server = await openServer();
-      await using proxy = await startProxy(server);
-      const { log } = openSite(`redis://127.0.0.1:${proxy.port}`);
-      await connected(log);
+  it.each(['cut', 'freeze'] as const)('reports its loss when the network fails (%s), and its return', async (fault) => {
+    const server = await openServer();
+    await using proxy = await startProxy(server);
+    const { log } = openSite(`redis://127.0.0.1:${proxy.port}`);
+    await connected(log);
 
-      proxy[fault]();
-      expect(await timerMilliseconds(connected(log, false))).toBeLessThan(soonMilliseconds);
+    proxy[fault]();
+    expect(await timerMilliseconds(connected(log, false))).toBeLessThan(soonMilliseconds);
 
-      proxy.heal();
-      expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
-      expect(await log.head()).toBeUndefined();
-    },
-  );
+    proxy.heal();
+    expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
+    expect(await log.head()).toBeUndefined();
+  });
 
   it('can be opened while Redis is away, logs that once, and connects when Redis is there', async () => {
     const server = await openServer();

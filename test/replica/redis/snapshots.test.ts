@@ -49,7 +49,7 @@ async function dump({ client }: RedisServer): Promise<Record<string, Buffer>> {
 }
 
 describe('snapshots on Redis', () => {
-  it('P7, P10: are refused as a whole when Redis is out of memory, except for commands that free memory', async () => {
+  it('P10: are refused as a whole when Redis is out of memory, except for commands that free memory', async () => {
     const { server, log, snapshots } = await open();
     const begin = await log.create('log');
     await log.append(batch(...transactions('a.x', 1, 3)), begin, 'secret');
@@ -80,7 +80,7 @@ describe('snapshots on Redis', () => {
     expect(await log.head()).toEqual(end);
   });
 
-  it('P46: prepare a long log in parts, which all expire unless the log begins', async () => {
+  it('prepare a long log in parts, which all expire unless the log begins', async () => {
     const { server, log, snapshots } = await open();
     const entries = entriesOf(30, 200_000);
     await snapshots.takeLease('heal', 'lease', long);
@@ -106,7 +106,7 @@ describe('snapshots on Redis', () => {
     expect(await log.head()).toBeUndefined();
   });
 
-  it('P24: trim a long log in parts', async () => {
+  it('trim a long log in parts', async () => {
     const { log, snapshots } = await open();
     const begin = await log.create('log');
     const many = Array.from({ length: 12 }, (_, index) => transactions(`a.${index}`, 1, 1_000)).flat();

@@ -46,7 +46,7 @@ const wrongReplies = [
   'HTTP/1.1 400 Bad Request\r\n',
 ];
 
-it('P11: each connection ends at a reply that nothing waits for, and is made again', async () => {
+it('each connection ends at a reply that nothing waits for, and is made again', async () => {
   const { port, clients } = await startFaultyProxy();
   const site = openSite(`redis://127.0.0.1:${port}`);
   await connected(site.log);
@@ -66,7 +66,7 @@ it('P11: each connection ends at a reply that nothing waits for, and is made aga
   await expect.poll(() => site.log.head().catch(String)).toMatchObject({ position: wrongReplies.length });
 });
 
-it('P11: a push without a type is no reply, and no connection asks for the pushes of a maintenance', async () => {
+it('a push without a type is no reply, and no connection asks for the pushes of a maintenance', async () => {
   const requests: string[] = [];
   const { port } = await startFaultyProxy((request, reply) => {
     requests.push(request);
@@ -83,7 +83,7 @@ it('P11: a push without a type is no reply, and no connection asks for the pushe
   expect(requests.join()).not.toMatch(/maint_notifications/i);
 });
 
-it('P11: a subscriber drops a message that has no bytes', async () => {
+it('a subscriber drops a message that has no bytes', async () => {
   const { port, clients } = await startFaultyProxy();
   const site = openSite(`redis://127.0.0.1:${port}`, 'empty');
   const { heard } = await listen(site.gossip);
@@ -95,7 +95,7 @@ it('P11: a subscriber drops a message that has no bytes', async () => {
 });
 
 it.each([':1\r\n', '*1\r\n_\r\n', '*2\r\n:1\r\n*0\r\n'])(
-  'P11: a reply of another shape than its command has, %j, says nothing about the site',
+  'a reply of another shape than its command has, %j, says nothing about the site',
   async (wrong) => {
     const { port } = await startFaultyProxy((request, reply) => (request.includes('shapes') ? wrong : reply));
     const { log, snapshots } = openSite(`redis://127.0.0.1:${port}`, 'shapes');
@@ -121,7 +121,7 @@ it.each([
   ['a server', 'redis://', 'info'],
   ['a cluster', 'redis+cluster://', 'cluster'],
   ['sentinels', 'redis+sentinel://tide@', 'sentinel'],
-])('P11: a site keeps trying after wrong replies about the master, from %s', async (_, scheme, command) => {
+])('a site keeps trying after wrong replies about the master, from %s', async (_, scheme, command) => {
   let asked = 0;
   const { port } = await startFaultyProxy((request, reply) =>
     request.includes(`\n${command}\r`) ? (wrongReplies[asked++ % wrongReplies.length] ?? '').repeat(2) : reply,

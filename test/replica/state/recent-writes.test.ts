@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { RecentWrites } from '../../../replica/state/recent-writes.ts';
 
-it('L58: names the writes of one author in a range, as long as they are among the newest', () => {
+it('names the writes of one author in a range, as long as they are among the newest', () => {
   const writes = new RecentWrites();
   for (let number = 1; number <= 6; number += 1)
     writes.add({ origin: 'a.x', number, author: number % 2 === 0 ? 'ada' : undefined });

@@ -81,7 +81,7 @@ function* checkedScan(reader: DocumentReader, { filter, paths: read }: Question)
   );
 }
 
-describe('Q4: a scan', () => {
+describe('a scan', () => {
   it('takes short steps through many documents of any layer, and finds each once', () => {
     const site = new Site();
     const replica = new SiteReplica(site, 'a.aaaaaaaa', { recentDocumentBytes: 0, indexes: [] });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Inside, TestSite, write } from '../sync/inside.ts';
 
-it('P97: an open view of staging does not see a journaled transaction that is revealed later', () => {
+it('an open view of staging does not see a journaled transaction that is revealed later', () => {
   const { state } = new Inside(new TestSite());
   using view = state.staging.views.open('');
 

@@ -49,7 +49,7 @@ function expectIndexAndCount(reader: DocumentReader, expected: ReadonlyMap<strin
   expect(reader.count('things')).toBe(expected.size);
 }
 
-describe('L20: the index and the count of a view', () => {
+describe('the index and the count of a view', () => {
   const step = fc.record({
     kind: fc.constantFrom('write', 'begin', 'draft', 'read'),
     id: fc.constantFrom('a', 'b', 'c', 'd'),

@@ -23,7 +23,7 @@ it('P41: hides the transactions that the log skipped, and counts them as late', 
   ]);
 });
 
-it('P49: shows journaled transactions once the log has everything that they saw', async () => {
+it('shows journaled transactions once the log has everything that they saw', async () => {
   const site = new TestSite();
   const inside = new Inside(site).open();
   inside.unsent.addHidden(write(me, 2));

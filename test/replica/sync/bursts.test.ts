@@ -28,7 +28,7 @@ function collectionOf(documents: number) {
   return { state, add };
 }
 
-describe('Q86: indexes are deferred', () => {
+describe('indexes are deferred', () => {
   it('from the least size of a burst until it slows down', () => {
     const { add } = collectionOf(0);
     expect([least - 1, perTick, perTick - 1, perTick].map(add)).toEqual([false, true, false, false]);

@@ -12,7 +12,7 @@ const textOf = ({ collection, id }: { readonly collection: string; readonly id: 
 const begin = { log: 'log', position: 3, mark: '' };
 const labelAt = (position: number) => ({ ...begin, position });
 
-describe('P27: the labels of a generation', () => {
+describe('the labels of a generation', () => {
   it('cover a document up to the label of the first chunk whose range does not end before it', async () => {
     await fc.assert(
       fc.property(fc.uniqueArray(key, { selector: textOf }), key, (keys, document) => {

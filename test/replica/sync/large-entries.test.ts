@@ -44,7 +44,7 @@ async function settled<Result>(site: TestSite, result: Promise<Result>): Promise
   return result;
 }
 
-describe('P93: an entry that is too large for one turn', () => {
+describe('an entry that is too large for one turn', () => {
   it('is shown as a whole, in a later turn', async () => {
     const { site, inside } = follows();
     const seen = new Set<string>();
@@ -185,7 +185,7 @@ function contentsOf({ state }: Inside) {
   };
 }
 
-describe('P96: many entries that a replica has missed', () => {
+describe('many entries that a replica has missed', () => {
   const appendMany = (site: TestSite, count: number) =>
     Array.from({ length: count }, (_, at) => site.append(write(other, at + 1))).flat();
 

@@ -63,7 +63,7 @@ describe('the load of a generation', () => {
     ['takes all', () => false],
     ['refuses its second write', (write: number) => write === 2],
     ['takes nothing', () => true],
-  ])('P85: has all documents, removals and indexes if the disk %s', async (_, isRefused) => {
+  ])('has all documents, removals and indexes if the disk %s', async (_, isRefused) => {
     let writes = 0;
     const tables = tablesThat(async () => {
       if (isRefused(++writes)) throw new StoreUnavailableError('the disk is full');
@@ -91,7 +91,7 @@ describe('the load of a generation', () => {
     expect(documents.indexes.get('__void', ['_id'])?.length).toBe(1);
   });
 
-  it('P30: fails at a chunk that is gone, and only after its last write', async () => {
+  it('fails at a chunk that is gone, and only after its last write', async () => {
     const writes = { begun: 0, ended: 0 };
     const tables = tablesThat(async () => {
       writes.begun += 1;

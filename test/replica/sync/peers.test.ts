@@ -65,7 +65,7 @@ describe('the status of a peer', () => {
     expect(silent()).not.toContain('gone.00000000');
   });
 
-  it('S52: becomes silent although the clock was a year ahead at its last heartbeat', () => {
+  it('becomes silent although the clock was a year ahead at its last heartbeat', () => {
     const { hear, pass, silent } = started();
     const year = 365 * 86_400;
     pass(year);

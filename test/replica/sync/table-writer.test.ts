@@ -59,7 +59,7 @@ it('P33: a stop during the first write of a prefix also writes what was applied 
   expect(await contentsOf(tables)).toEqual({ ids: ['vw'], origins: { 'a.x': 6 } });
 });
 
-it('P33, P85: a prefix that the disk refused stays in memory, and is written once the disk accepts it', async () => {
+it('P33: a prefix that the disk refused stays in memory, and is written once the disk accepts it', async () => {
   const folder = await openFolder(await newPath());
   let isFull = false;
   let refused = 0;

@@ -37,7 +37,7 @@ function large() {
   return { ...parts, raising, pass, finish };
 }
 
-describe('P97: a transaction that is too large for one turn', () => {
+describe('a transaction that is too large for one turn', () => {
   it('is staged as a whole, in a later turn', async () => {
     const { inside, queue, transactions, raising, finish } = large();
     const committed = transactions.commit(raising(ids));
@@ -149,7 +149,7 @@ it('L65: a large eviction is one change; the indexes follow in later turns, or a
   await committed;
 });
 
-it('P95: a mutation that found its documents before a swap without a list fails with STORE_UNAVAILABLE', async () => {
+it('a mutation that found its documents before a swap without a list fails with STORE_UNAVAILABLE', async () => {
   const { site, inside, queue, transactions } = setUp();
   const transaction = transactions.begin();
   atOnce(

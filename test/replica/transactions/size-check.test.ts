@@ -15,7 +15,7 @@ function withText(bytes: number) {
 const write = (before: number, added: number) => () =>
   new SizeCheck().add('c', 'd', { operations: [], former: withText(before), state: withText(before + added) });
 
-describe('M25: a document that is above a limit already', () => {
+describe('a document that is above a limit already', () => {
   const limit = documentLimits.documentBytes;
 
   it('takes small writes, and no large ones', () => {

@@ -105,7 +105,7 @@ describe('a commit', () => {
     expect(queue.pushed.at(-1)?.delta.operations.map((operation) => operation.id)).toEqual(id);
   });
 
-  it('L66: of many documents selects those that match at the commit, whatever was written since they were found', async () => {
+  it('of many documents selects those that match at the commit, whatever was written since they were found', async () => {
     const writes = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.boolean()), { maxLength: 12 });
     await fc.assert(
       fc.property(writes, fc.nat(3), async (written, own) => {

@@ -50,7 +50,7 @@ it.each([
   ['한', '\u1112\u1161\u11ab', 'NOT_UNIQUE'],
   ['q\u0307\u0323', 'Q\u0323\u0307', 'NOT_UNIQUE'],
   ['resume', 'résumé', 'ok'],
-])('C27: after %s, %s is %s', async (one, other, expected) => {
+])('after %s, %s is %s', async (one, other, expected) => {
   expect([await write(a, label(one)), await write(b, label(other))]).toEqual(['ok', expected]);
 });
 
@@ -58,7 +58,7 @@ it('heeds the case of the other fields of a combination', async () => {
   expect([await write(a, label('bug', 't')), await write(a, label('Bug', 'T'))]).toEqual(['ok', 'ok']);
 });
 
-it('C27: gives an address to exactly one of the writers who spell it differently at both replicas', async () => {
+it('gives an address to exactly one of the writers who spell it differently at both replicas', async () => {
   const spellings = ['bo@example.com', 'Bo@example.com', 'bo@EXAMPLE.com', 'BO@Example.COM'];
 
   const outcomes = await Promise.all(spellings.map((email, at) => write(at % 2 ? a : b, contact(`bo${at}`, email))));
@@ -96,7 +96,7 @@ it('finds a value by an index, with its case and without', async () => {
   });
 });
 
-it('C20: meets values from before the option, lists their duplicates, and refuses what a device wrote offline', async () => {
+it('meets values from before the option, lists their duplicates, and refuses what a device wrote offline', async () => {
   const access = { read: t.signedIn, create: t.signedIn };
   const tags = (ignoreCase: boolean) => ({
     tags: t.collection('Tag', { name: t.string({ unique: { ignoreCase } }) }, { access }),

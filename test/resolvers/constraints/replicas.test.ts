@@ -55,7 +55,7 @@ it('C3: gives a value to exactly one of the writers at both', async () => {
   }
 });
 
-it('C4: gives each number once and leaves no gap, although each request is sent to both with one key', async () => {
+it('gives each number once and leaves no gap, although each request is sent to both with one key', async () => {
   const create = 'mutation { upsertTicket(ticket: { team: "t" }) { ticket { number } } }';
   const answers = await atBoth(40, (server, place) =>
     server.ask(create, {}, { ...ann, 'idempotency-key': `ticket-${place >> 1}` }),
@@ -70,7 +70,7 @@ it('C4: gives each number once and leaves no gap, although each request is sent 
   expect(data).toEqual({ tickets: { nodes: tickets } });
 });
 
-it('C22: does not let two halves of a combination merge into one that is taken', async () => {
+it('does not let two halves of a combination merge into one that is taken', async () => {
   for (const row of ['h1', 'h2', 'h3']) {
     await write(a, `taken: ${seat(`${row} taken`, row, '2')} half: ${upsert('seats', `_id: "${row}", team: "t"`)}`);
     await bothCurrent();
@@ -79,7 +79,7 @@ it('C22: does not let two halves of a combination merge into one that is taken',
   }
 });
 
-it('C24: lets exactly one of the writers at both pass with one token', async () => {
+it('lets exactly one of the writers at both pass with one token', async () => {
   await write(a, seat('contested', 'c', '1'));
   await bothCurrent();
   const { token } = a.tideline.replica;
@@ -88,7 +88,7 @@ it('C24: lets exactly one of the writers at both pass with one token', async () 
   expect(outcomes.sort()).toEqual([...Array(5).fill('PRECONDITION_FAILED'), 'ok']);
 });
 
-it('C21: a replica that is cut off refuses new values, and takes writes that keep or free one', async () => {
+it('a replica that is cut off refuses new values, and takes writes that keep or free one', async () => {
   await write(a, ['1', '2', '3'].map((place) => `s${place}: ${seat(`cut${place}`, 'cut', place)}`).join(' '));
   await bothCurrent();
   const { token } = a.tideline.replica;

@@ -21,7 +21,7 @@ function numbers(collection = 'tickets') {
   return Object.fromEntries([...view.all(collection)].map(({ id, state }) => [id, valueAt(state, ['number'])]));
 }
 
-it('C4: numbers each value of per apart, and answers with the number', async () => {
+it('numbers each value of per apart, and answers with the number', async () => {
   const teams = '[{ team: "red" }, { team: "blue" }, { team: "red" }]';
   const made = await api
     .as(person('ann'))
@@ -29,7 +29,7 @@ it('C4: numbers each value of per apart, and answers with the number', async () 
   expect(made).toEqual({ upsertTickets: { tickets: [{ number: 1 }, { number: 1 }, { number: 2 }] } });
 });
 
-it('C4: answers each of many writers at once with a number of its own, without a gap', async () => {
+it('answers each of many writers at once with a number of its own, without a gap', async () => {
   const create = () => api.as(operator).run('mutation { upsertOrder(order: {}) { order { number } } }');
   const answers = await Promise.all(Array.from({ length: 30 }, create));
   const expected = Array.from({ length: 30 }, (_, place) => place + 1);
@@ -37,7 +37,7 @@ it('C4: answers each of many writers at once with a number of its own, without a
   expect(new Set(Object.values(numbers('orders')))).toEqual(new Set(expected));
 });
 
-it('C4: uses no number for a refused write or a second upsert, and none again after a removal', async () => {
+it('uses no number for a refused write or a second upsert, and none again after a removal', async () => {
   const outcomes = [];
   for (const fields of [
     ticket('a'),

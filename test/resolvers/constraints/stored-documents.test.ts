@@ -29,7 +29,7 @@ const write = async (server: EmbeddedServer, fields: string) =>
 
 const many = 'mutation ($all: [JSON!]!) { upsertMany(collection: "things", documents: $all) { __typename } }';
 
-it('C20, C23: names the duplicates that are stored, leaves them writable, and admits no more', async () => {
+it('names the duplicates that are stored, leaves them writable, and admits no more', async () => {
   await using folder = await temporaryFolder();
   {
     await using before = await openWith(folder.path, plain);
@@ -55,7 +55,7 @@ it('C20, C23: names the duplicates that are stored, leaves them writable, and ad
   expect(await write(after, upsert('things', 'code: "same"'))).toBe('NOT_UNIQUE');
 });
 
-it('C20: is right after the options were removed for a while', async () => {
+it('is right after the options were removed for a while', async () => {
   await using folder = await temporaryFolder();
   {
     await using first = await openWith(folder.path, keyed);
@@ -79,7 +79,7 @@ it('C20: is right after the options were removed for a while', async () => {
   });
 });
 
-it('C4: an import keeps its numbers, rejects only its duplicates, and the sequence continues after it', async () => {
+it('an import keeps its numbers, rejects only its duplicates, and the sequence continues after it', async () => {
   await using folder = await temporaryFolder();
   await using server = await openWith(folder.path, keyed);
   const path = join(folder.path, 'things.json');

@@ -17,7 +17,7 @@ const others = collection('Other', { code: string({ unique: true }) });
 const definitions = checkDefinitions(defineCollections({ things, others }));
 const stored = indexLimits.burst.least + 1;
 
-it('C25: a write waits for the index of its key, up to a limit, and other writes go on', async () => {
+it('a write waits for the index of its key, up to a limit, and other writes go on', async () => {
   const clock = { now: Date.now() };
   const given: Timers = { now: () => clock.now, after: (milliseconds, call) => timers.after(milliseconds, call) };
   // The indexes that the burst defers are not merged until the test allows it.

@@ -24,7 +24,7 @@ describe.each([
   'remove(collection: "users", id: "ann", ifUnchangedSince: $token) { ids }',
   'rename(to: "A", since: $token)',
   'leave(since: $token)',
-])('C24: %s', (fields) => {
+])('%s', (fields) => {
   it('fails after a write to the document, and passes after writes to others', async () => {
     const old = api.replica.token;
     await asAdmin('updateUser(id: "ann", remove: [profile]) { __typename }');
@@ -34,7 +34,7 @@ describe.each([
   });
 });
 
-it('C24: lets exactly one of many writers with one token pass', async () => {
+it('lets exactly one of many writers with one token pass', async () => {
   const { token } = api.replica;
   const outcomes = await Promise.all(Array.from({ length: 8 }, () => since(token, typedUpdate)));
   expect(outcomes.sort()).toEqual([...Array(7).fill('PRECONDITION_FAILED'), 'ok']);

@@ -92,7 +92,7 @@ it('counts values that the server sets, and defaults', async () => {
   expect(outcomes).toEqual(['ok', 'ok', 'NOT_UNIQUE', 'ok']);
 });
 
-it('C20: frees the values that onRemove takes away, and keeps no claim of them', async () => {
+it('frees the values that onRemove takes away, and keeps no claim of them', async () => {
   const seat = (id: string, who: string) => upsert('seats', `_id: "${id}", team: "t", user: "${who}"`);
   await write(`t: ${upsert('teams', '_id: "t"')} u: ${user('u', '')} a: ${seat('a', 'u')} b: ${seat('b', 'v')}`);
   expect(Object.keys(stored(claimsCollection))).toHaveLength(2);
@@ -104,7 +104,7 @@ it('C20: frees the values that onRemove takes away, and keeps no claim of them',
   expect(stored(claimsCollection)).toEqual({});
 });
 
-it('C20: counts a value that has lost against a concurrent null', () => {
+it('counts a value that has lost against a concurrent null', () => {
   const assign = (state: DocumentState | undefined, value: string | null, time: number) => {
     const writer = { origin: `o${time}`, number: 1, time, log: undefined, position: 0, covers: () => false };
     return applyOperations(state, [{ kind: 'assign', path: ['email'], value, floors: [], isDefault: false }], writer);
@@ -124,7 +124,7 @@ it('finds a document by a unique field in an index', async () => {
   expect(api.replica.counters.queriesByScan).toBe(before);
 });
 
-it('C3, C20: refuses exactly the transactions that would end with a duplicate, and has one claim for each value', async () => {
+it('C3: refuses exactly the transactions that would end with a duplicate, and has one claim for each value', async () => {
   type Seat = Partial<Record<'team' | 'user', string | null>>;
   const value = fc.constantFrom('x', 'y', 'x', 'y', null);
   const step = fc.record({

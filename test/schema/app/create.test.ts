@@ -24,7 +24,7 @@ const inputOf = (schema: GraphQLSchema, name: string): string =>
     .join(', ');
 
 describe('the input', () => {
-  it('D13: demands the required fields that nothing else fills', () => {
+  it('demands the required fields that nothing else fills', () => {
     const schema = buildSchema(checkDefinitions(collections));
 
     expect(inputOf(schema, 'JobCreateInput')).toBe(
@@ -74,7 +74,7 @@ describe('two replicas', () => {
     return errors[0]?.extensions.code ?? 'created';
   }
 
-  it('D13: let one of two users create an id at the same time', async () => {
+  it('let one of two users create an id at the same time', async () => {
     const ids = Array.from({ length: 20 }, (_, index) => `race ${index}`);
 
     const outcomes = await Promise.all(
@@ -87,7 +87,7 @@ describe('two replicas', () => {
     await expect.poll(read).toEqual({ jobs: { nodes: expect.arrayContaining(winners) } });
   });
 
-  it('D13: tell that a hidden document has the id only to those who may create one', async () => {
+  it('tell that a hidden document has the id only to those who may create one', async () => {
     await outcome(a, 'ann', { _id: 'secret' });
 
     expect(await outcome(a, 'eve', { _id: 'secret', crew: 'blue' })).toBe('NOT_UNIQUE');
@@ -97,7 +97,7 @@ describe('two replicas', () => {
     ]);
   });
 
-  it('D13: take a retry for no duplicate, and the id of a removed document for free', async () => {
+  it('take a retry for no duplicate, and the id of a removed document for free', async () => {
     const once = (server: EmbeddedServer) => outcome(server, 'ann', { _id: 'retried' }, { 'idempotency-key': 'k' });
 
     expect([...(await Promise.all([once(a), once(b)])), await once(a)]).toEqual(['created', 'created', 'created']);
@@ -105,7 +105,7 @@ describe('two replicas', () => {
     expect(await outcome(a, 'bob', { _id: 'retried' })).toBe('created');
   });
 
-  it('D13: create only documents with a generated id while they are cut off', async () => {
+  it('create only documents with a generated id while they are cut off', async () => {
     line.cut();
     await expect.poll(() => b.tideline.replica.status.connected).toBe(false);
 
@@ -144,7 +144,7 @@ describe('a device', () => {
     for (const asked of [phone, site.admin]) expect((await asked.execute(all)).data).toEqual({ jobs: { nodes } });
   });
 
-  it("V24: hands back what builds on a refused creation, and leaves the other member's document alone", async () => {
+  it("hands back what builds on a refused creation, and leaves the other member's document alone", async () => {
     await using site = await createTestSite({ collections });
     await site.admin.execute(crews);
     const phone = await site.user('ann').device({ sync });
@@ -183,7 +183,7 @@ describe('a device', () => {
     expect(await stored()).toEqual({ jobs: { nodes: [...nodes, { _id: 'second', title: 'Edited', hours: 1 }] } });
   });
 
-  it('D13: gets a creation of the former release through to migrate', async () => {
+  it('gets a creation of the former release through to migrate', async () => {
     const access = { read: t.signedIn, create: t.signedIn };
     const release = (jobs: t.CollectionSource) => t.defineCollections({ jobs }, { api: { nonNull: true } });
     await using site = await createTestSite({

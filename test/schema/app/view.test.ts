@@ -62,7 +62,7 @@ describe('the schema', () => {
     expect(printed({ api: { generic: false, nonNull: true } })).toBe(printed());
   });
 
-  it('D11: of three collections has under 1,200 lines, and no type that its fields do not lead to', () => {
+  it('of three collections has under 1,200 lines, and no type that its fields do not lead to', () => {
     const printed = printSchema(appSchema(schemaOf(blog)));
     const code = printed.replace(/""".*?"""/gs, '');
     const types = Array.from(code.matchAll(/^(?:type|input|enum|scalar) (\w+)/gm), ([, name]) => name);
@@ -72,7 +72,7 @@ describe('the schema', () => {
     expect(types).not.toContain('Document');
   });
 
-  it('D11: keeps custom resolvers, files, presence and sync, and the descriptions of the definitions', () => {
+  it('keeps custom resolvers, files, presence and sync, and the descriptions of the definitions', () => {
     const schema = appSchema(schemaOf(crew));
     const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
 
@@ -85,7 +85,7 @@ describe('the schema', () => {
     expect(printSchema(schema)).toContain('"""Where the crew goes."""\n  place: JobPlace');
   });
 
-  it("D11: keeps an app's field that has the name of a generic one", () => {
+  it("keeps an app's field that has the name of a generic one", () => {
     const documents = t.collection('Document', { title: t.string() });
     const schema = appSchema(schemaOf({ documents }));
 
@@ -155,14 +155,14 @@ describe('a server with tokens', () => {
         post(server, { query, extensions: { persistedQuery: { version: 1, sha256Hash: sha256Of(query) } } }, ann),
     ],
     ['a claim to be the admin', (query) => post(server, { query, extensions: { asAdmin: true } }, ann)],
-  ])('D11: knows no generic field of a user by %s, even once the admin has sent the text', async (_, send) => {
+  ])('knows no generic field of a user by %s, even once the admin has sent the text', async (_, send) => {
     expect((await server.ask(generic, {}, admin)).data).toEqual({ documents: { totalCount: 1 } });
 
     expect(await send(generic)).toMatch(unknownField);
     expect(await send('{ jobs { totalCount } }')).toContain('{"jobs":{"totalCount":1}}');
   });
 
-  it('D11: describes the smaller schema to users, and suggests nothing else', async () => {
+  it('describes the smaller schema to users, and suggests nothing else', async () => {
     const { data } = await server.ask(getIntrospectionQuery({ schemaDescription: true, oneOf: true }), {}, ann);
     const id = encodeGlobalId({ view: 'document', collection: 'jobs', id: 'a' });
     const mixed = `{ __type(name: "Replica") { name } node(id: "${id}") { id } job(id: "a") { title } }`;
@@ -173,13 +173,13 @@ describe('a server with tokens', () => {
     expect(await post(server, { query: '{ replicas { id } }' }, admin)).toContain('Did you mean');
   });
 
-  it("D11: serves the commands with a user's token", async () => {
+  it("serves the commands with a user's token", async () => {
     const asAnn = new Server({ url: `${server.url}/graphql`, bearer: await tokenOf({ sub: 'ann' }) });
 
     expect(await asAnn.ask(generic, {})).toEqual({ documents: { totalCount: 1 } });
   });
 
-  it('D11: serves the adapters, also those of the second release, and the API without GraphQL', async () => {
+  it('serves the adapters, also those of the second release, and the API without GraphQL', async () => {
     const released = `query ($collection: String!, $where: Filter, $after: CausalToken, $first: Int) {
   changes(collection: $collection, where: $where, after: $after, first: $first) {
     initial documents { value } removed { _id } token hasMore
@@ -191,7 +191,7 @@ describe('a server with tokens', () => {
     expect(await post(server, {}, ann, 'api/v1/replication/jobs/pull')).toContain('"title":"A"');
   });
 
-  it('D11: lets the admin view the generic API as a user', async () => {
+  it('lets the admin view the generic API as a user', async () => {
     const seenBy = (sub: string) =>
       post(server, { query: generic, extensions: { viewAs: { claims: { sub } } } }, admin);
 
@@ -202,7 +202,7 @@ describe('a server with tokens', () => {
   });
 });
 
-it('D11: an open server shows the smaller schema to all but the console and the commands', async () => {
+it('an open server shows the smaller schema to all but the console and the commands', async () => {
   await using server = await openServer({ COLLECTIONS });
 
   expect(await post(server, { query: generic })).toMatch(unknownField);

@@ -85,7 +85,7 @@ describe('mustExist', () => {
     `upsertIssue(issue: { _id: "${id}", team: "red", ${fields} }) { __typename }`;
   const notFound = { code: 'DOCUMENT_NOT_FOUND' };
 
-  it('D6: gives one answer for a missing and a hidden document, and stores nothing', async () => {
+  it('gives one answer for a missing and a hidden document, and stores nothing', async () => {
     const mutation = `mutation { ${upsert('a', 'parent: "theirs"')} }`;
     const missing = await site.ann.refused(mutation);
     await site.eve.upsert('issues', '{ _id: "theirs", team: "blue" }');
@@ -101,14 +101,14 @@ describe('mustExist', () => {
     expect(await site.ann.refused('mutation { file(parent: "none", asAdmin: true) { _id } }')).toMatchObject(notFound);
   });
 
-  it('D6: judges what the whole transaction leaves', async () => {
+  it('judges what the whole transaction leaves', async () => {
     await site.ann.run(`mutation { a: ${upsert('child', 'parent: "late"')} b: ${upsert('late')} }`);
     await site.ann.run(`mutation { a: ${upsert('child', 'parent: "none"')} b: ${upsert('child', 'parent: null')} }`);
     const andRemoved = `mutation { ${upsert('child', 'parent: "late"')} removeIssue(id: "late") { ids } }`;
     expect(await site.ann.refused(andRemoved)).toMatchObject(notFound);
   });
 
-  it('D6: lets a reference that does not change lead nowhere', async () => {
+  it('lets a reference that does not change lead nowhere', async () => {
     await site.ann.run(`mutation { a: ${upsert('gone')} b: ${upsert('orphan', 'parent: "gone"')} }`);
     await site.ann.run('mutation { removeIssue(id: "gone") { ids } }');
     expect(await site.ann.upsert('issues', '{ _id: "orphan", parent: "gone", title: "b" }')).toMatchObject({
@@ -118,7 +118,7 @@ describe('mustExist', () => {
     expect(await site.ann.refused(change)).toMatchObject(notFound);
   });
 
-  it('D6: checks the members that a write adds to a set, and no others', async () => {
+  it('checks the members that a write adds to a set, and no others', async () => {
     await site.ann.run(`mutation { a: ${upsert('x')} b: ${upsert('y')} c: ${upsert('linking', 'links: ["x"]')} }`);
     await site.ann.run('mutation { removeIssue(id: "x") { ids } }');
     const add = (id: string) =>
@@ -127,7 +127,7 @@ describe('mustExist', () => {
     expect(await site.ann.refused(add('none'))).toMatchObject({ ...notFound, argument: 'add.links' });
   });
 
-  it('D6: sees a removal between the beginning and the commit', async () => {
+  it('sees a removal between the beginning and the commit', async () => {
     await site.ann.run(`mutation { ${upsert('brief')} }`);
     beforeWrite = async () => void (await site.bob.run('mutation { removeIssue(id: "brief") { ids } }'));
     expect(await site.ann.refused('mutation { file(parent: "brief") { _id } }')).toMatchObject(notFound);
@@ -141,7 +141,7 @@ describe('strict', () => {
     ['rows: [{ label: "a" }, { lable: "b" }]', 'rows.1.lable', 'did you mean label?'],
     ['byKey: { k: { junk: null } }', 'byKey.k.junk', 'choose from label'],
     ['salari: "a"', 'salari', 'choose from team, title, caption, size, rows, byKey, any'],
-  ])('D7: refuses %s', async (fields, path, remedy) => {
+  ])('refuses %s', async (fields, path, remedy) => {
     const refusal = await site.ann.refused(upsertOf('forms', `{ team: "red", ${fields} }`));
     expect(refusal).toMatchObject({ code: 'BAD_USER_INPUT', argument: `document.${path}` });
     expect(refusal.message).toContain(`is not defined, and the collection is strict: ${remedy}`);
@@ -150,7 +150,7 @@ describe('strict', () => {
     });
   });
 
-  it('D7: refuses each operation on a field without a definition but its removal', async () => {
+  it('refuses each operation on a field without a definition but its removal', async () => {
     const transaction = site.api.replica.begin();
     transaction.request((writer) => writer.upsert('forms', 'f', { team: 'red', junk: 1 }, 'MERGE', () => false));
     await site.api.replica.commit(transaction);
@@ -171,7 +171,7 @@ describe('strict', () => {
 });
 
 describe('beforeCommit', () => {
-  it('D9: knows the principal, and reads hidden documents and the writes of its transaction', async () => {
+  it('knows the principal, and reads hidden documents and the writes of its transaction', async () => {
     const assign = (user: string) => `upsertTask(task: { team: "red", assignee: "${user}" }) { __typename }`;
     await site.ann.run(`mutation { ${assign('bob')} }`);
     const refusal = await site.ann.refused(`mutation { ${assign('eve')} }`);

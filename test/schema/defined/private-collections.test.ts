@@ -58,7 +58,7 @@ beforeAll(async () => {
 afterAll(() => site[Symbol.asyncDispose]());
 
 describe('a collection with api: false', () => {
-  it('D8: leaves no type and no field in the schema, and a reference to it shows its id', () => {
+  it('leaves no type and no field in the schema, and a reference to it shows its id', () => {
     const schema = buildSchema(checkDefinitions(collections));
     const names = printSchema(schema).replace(/"""[\s\S]*?"""/g, '');
     expect(validateSchema(schema)).toEqual([]);
@@ -68,7 +68,7 @@ describe('a collection with api: false', () => {
     );
   });
 
-  it('D8: is open to custom resolvers under its rules, which pass through another one', async () => {
+  it('is open to custom resolvers under its rules, which pass through another one', async () => {
     const query = '{ invitations { _id seatId team { _id } } }';
     expect(await site.bob.run(query)).toEqual({ invitations: [{ _id: 'i', seatId: 'ann', team: { _id: 'red' } }] });
     expect(await site.eve.run(query)).toEqual({ invitations: [] });
@@ -77,7 +77,7 @@ describe('a collection with api: false', () => {
     expect((await site.bob.refused('{ invitations { seat { _id } } }')).message).toContain('Cannot query field "seat"');
   });
 
-  it('D8: is refused to users by each root field that takes a collection', async () => {
+  it('is refused to users by each root field that takes a collection', async () => {
     const schema = buildSchema(checkDefinitions(extended));
     const values: Readonly<Record<string, string>> = {
       collection: '"invitations"',
@@ -114,7 +114,7 @@ describe('a collection with api: false', () => {
     expect(await site.admin.value('invitations', 'i')).toMatchObject({ team: 'red' });
   });
 
-  it('D8: is in no list, feed or node of a user', async () => {
+  it('is in no list, feed or node of a user', async () => {
     const ids = (['document', 'typed'] as const).map((view) =>
       encodeGlobalId({ view, collection: 'invitations', id: 'i' }),
     );

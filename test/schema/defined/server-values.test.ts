@@ -138,14 +138,14 @@ describe('fields that the server sets', () => {
       `updateMany(collection: "issues", where: { path: "_id", eq: "ID" }, operations: [{ remove: { path: "author" } },
         { set: { path: "updatedAt", value: "soon" } }, { set: { path: "title", value: "b" } }]) { __typename }`,
     ],
-  ])('D1: name the first and the last writer after %s', async (mutation) => {
+  ])('name the first and the last writer after %s', async (mutation) => {
     const issue = await created(`i${site.later()}`);
     const updatedAt = site.later();
     await site.bob.run(`mutation { ${mutation.replace('ID', issue._id)} }`);
     expect(await site.ann.value('issues', issue._id)).toEqual({ ...issue, title: 'b', editor: 'bob', updatedAt });
   });
 
-  it('D1: stay as they are if a write has nothing to write', async () => {
+  it('stay as they are if a write has nothing to write', async () => {
     const issue = await created('idle');
     site.later();
     for (const strategy of ['INSERT_IF_ABSENT', 'INSERT_DEFAULT_IF_ABSENT'])
@@ -157,7 +157,7 @@ describe('fields that the server sets', () => {
     expect(await site.bob.update('issues', 'idle', '{ remove: { path: "author" } }')).toEqual(issue);
   });
 
-  it('D1: do not make an author of whoever edits an older or an evicted document', async () => {
+  it('do not make an author of whoever edits an older or an evicted document', async () => {
     await site.admin.upsert('pages', '{ _id: "old", team: "red" }');
     expect(await site.bob.upsert('pages', '{ _id: "old", text: "b" }')).toMatchObject({
       meta: { last: { by: 'bob' } },
@@ -171,7 +171,7 @@ describe('fields that the server sets', () => {
     expect(again).toEqual({ ...issue, title: 'b', editor: 'bob', updatedAt });
   });
 
-  it('D1: have the caller under asAdmin, and the time of the run that is committed', async () => {
+  it('have the caller under asAdmin, and the time of the run that is committed', async () => {
     let createdAt = '';
     beforeWrite = async () => {
       beforeWrite = async () => {};
@@ -184,7 +184,7 @@ describe('fields that the server sets', () => {
   });
 
   it.each(['MERGE', 'INSERT_IF_ABSENT', 'INSERT_DEFAULT_IF_ABSENT', 'UPDATE_DIFFERENT'])(
-    'D2: replace the values of a user who creates by %s',
+    'replace the values of a user who creates by %s',
     async (strategy) => {
       const time = site.later();
       const issue = await site.ann.upsert('issues', `{ team: "red", ${forged} }`, strategy);
@@ -192,7 +192,7 @@ describe('fields that the server sets', () => {
     },
   );
 
-  it('D2: take the values of the admin, and get the time where it gives none', async () => {
+  it('take the values of the admin, and get the time where it gives none', async () => {
     const [old, updatedAt] = ['1999-01-01T00:00:00.000Z', site.later()];
     const imported = { _id: 'imported', author: 'eve', createdAt: old, updatedAt };
     expect(await site.admin.upsert('issues', `{ _id: "imported", author: "eve", createdAt: "${old}" }`)).toEqual(
@@ -209,7 +209,7 @@ describe('fields that the server sets', () => {
     expect((await site.admin.refused(removal)).message).toContain('author is required');
   });
 
-  it('D2: refuse a user whose token lacks the claim, in the same way if a hidden document has the id', async () => {
+  it('refuse a user whose token lacks the claim, in the same way if a hidden document has the id', async () => {
     const withEmail = (address: string | number) =>
       site.as({ ...person('ann'), claims: { sub: 'ann', email: address } });
     expect(await withEmail('a@example.com').upsert('letters', '{ _id: "l", team: "blue" }')).toMatchObject({
@@ -225,13 +225,13 @@ describe('fields that the server sets', () => {
     expect((await withEmail(7).refused(upsertOf('letters', '{}'))).message).toContain('must be an email address');
   });
 
-  it('D2: get the time on an open server, and no claim', async () => {
+  it('get the time on an open server, and no claim', async () => {
     await using open = await openApi(checkDefinitions(definitions));
     const post = await open.run(upsertOf('posts', '{ _id: "p", author: "eve", day: "1999-01-01" }'));
     expect(memberAt(post, 'written.document.value')).toEqual({ _id: 'p', day: expect.stringMatching(/^2/) });
   });
 
-  it('D3: outlive every write to the maps above them, which has its usual effect on the other members', async () => {
+  it('outlive every write to the maps above them, which has its usual effect on the other members', async () => {
     const values = [
       'null',
       '{}',
@@ -282,7 +282,7 @@ describe('fields that the server sets', () => {
     );
   });
 
-  it('D3: are set in a map that was stored whole, or as another kind, before its definition', async () => {
+  it('are set in a map that was stored whole, or as another kind, before its definition', async () => {
     const stored = { whole: { note: 'a', by: 'ann' }, text: 'none' };
     for (const [kind, value] of Object.entries(stored))
       for (const way of ['upsert', 'update']) {
@@ -300,7 +300,7 @@ describe('fields that the server sets', () => {
       }
   });
 
-  it('D4: are judged by the rules, but not by `write`, `only` and a hidden `required`', async () => {
+  it('are judged by the rules, but not by `write`, `only` and a hidden `required`', async () => {
     expect(await site.ann.upsert('posts', '{ _id: "p", author: "bob" }')).toEqual({ _id: 'p', author: 'ann' });
     expect(await site.ann.upsert('posts', '{ _id: "p", text: "a", day: "1999-01-01" }')).toMatchObject({ text: 'a' });
     expect(await site.ann.update('posts', 'p', '{ set: { path: "text", value: "b" } }')).toMatchObject({ text: 'b' });
@@ -309,7 +309,7 @@ describe('fields that the server sets', () => {
     expect(await site.bob.refused(takeover)).toMatchObject({ code: 'FORBIDDEN' });
   });
 
-  it('D2: include sequences, and count for unique values and for the choice of a sequence', async () => {
+  it('include sequences, and count for unique values and for the choice of a sequence', async () => {
     const vote = (id: string, topic: string) =>
       `{ _id: "${id}", team: "red", topic: "${topic}", voter: "${id}", number: 9 }`;
     expect(await site.ann.upsert('votes', vote('a', 'x'))).toMatchObject({ voter: 'ann', number: 1 });
@@ -323,7 +323,7 @@ describe('fields that the server sets', () => {
     expect(await site.bob.update('votes', 'c', operations)).toMatchObject({ voter: 'ann', number: 2, updatedAt });
   });
 
-  it('D5: get the time, and not the remover, where a removal clears a reference', async () => {
+  it('get the time, and not the remover, where a removal clears a reference', async () => {
     const issue = await created('cleared');
     await site.ann.upsert('issues', '{ _id: "cleared", assignee: "eve" }');
     const updatedAt = site.later();

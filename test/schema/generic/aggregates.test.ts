@@ -123,7 +123,7 @@ describe('a live aggregate', () => {
     await second[Symbol.asyncDispose]();
   });
 
-  it('L62: has the groups of a fresh query after each of many writes', async () => {
+  it('has the groups of a fresh query after each of many writes', async () => {
     const documents = fc.record({
       _id: fc.constantFrom('1', '2', '3', '4', '5'),
       kind: fc.constantFrom('a', 'b', null),

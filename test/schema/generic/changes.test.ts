@@ -22,7 +22,7 @@ const remove = (collection: string, id: string) =>
 const tokenOf = (page: unknown) => textAt(page, 'changes.token');
 
 describe('changes', () => {
-  it('L51: come page by page, even within a transaction, and from the last token on only the new ones', async () => {
+  it('come page by page, even within a transaction, and from the last token on only the new ones', async () => {
     await write('cars', { _id: 'a', n: 1 }, { _id: 'b', n: 2 }, { _id: 'c', n: 3 });
     const first = await api.run(changes, { c: 'cars', first: 2 });
     expect(first).toMatchObject({ changes: { initial: true, removed: [], hasMore: true } });
@@ -46,7 +46,7 @@ describe('changes', () => {
     expect(fourth).toMatchObject({ changes: { initial: false, documents: [], removed: [], hasMore: false } });
   });
 
-  it('L51: list documents that no longer match as removed, unless the client cannot have them', async () => {
+  it('list documents that no longer match as removed, unless the client cannot have them', async () => {
     await write('pets', { _id: 'a', n: 1 }, { _id: 'b', n: 2 });
     const where = { path: 'n', gt: 1 };
     const first = await api.run(changes, { c: 'pets', where });
@@ -56,7 +56,7 @@ describe('changes', () => {
     expect(second).toMatchObject({ changes: { initial: false, documents: [{ _id: 'a' }], removed: [{ _id: 'b' }] } });
   });
 
-  it('L37, L51: a token of an unfinished page sequence makes a live query start anew, and ends `transactions`', async () => {
+  it('a token of an unfinished page sequence makes a live query start anew, and ends `transactions`', async () => {
     await write('parts', { _id: 'a' }, { _id: 'b' });
     const after = tokenOf(await api.run(changes, { c: 'parts', first: 1 }));
     const live = 'subscription ($after: CausalToken) { documents(collection: "parts", after: $after) { initial } }';
@@ -77,7 +77,7 @@ describe('changes', () => {
     }
   });
 
-  it('L53: start anew for a token of another log, and are refused for an invalid token or page size', async () => {
+  it('start anew for a token of another log, and are refused for an invalid token or page size', async () => {
     await write('houses', { _id: 'a' });
     const foreign = Buffer.from('1 another 5 00112233').toString('base64url');
     expect(await api.run(changes, { c: 'houses', after: foreign })).toMatchObject({

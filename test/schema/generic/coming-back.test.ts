@@ -76,7 +76,7 @@ describe('a subscriber that resumes with its last token', () => {
     expect(await gone.next()).toMatchObject({ document: { initial: false, document: null } });
   });
 
-  it('L37: receives the whole result if its token is of another history', async () => {
+  it('receives the whole result if its token is of another history', async () => {
     await using other = await openApi();
     await other.run('mutation { upsert(collection: "cars", document: {}) { document { _id } } }');
     const after = (await other.answer('{ collections { name } }')).extensions?.causality?.token;
@@ -85,7 +85,7 @@ describe('a subscriber that resumes with its last token', () => {
     expect(await back.next()).toMatchObject({ documents: { initial: true, inserted: [{ node: { _id: 'a' } }] } });
   });
 
-  it('L37: receives the whole result as long as documents are evicted at the replica that issued its token', async () => {
+  it('receives the whole result as long as documents are evicted at the replica that issued its token', async () => {
     await write('hidden', { _id: 'a', n: 1 }, { _id: 'b', n: 2 });
     const before = await seen(live, 'hidden');
     await api.run('mutation { evict(collection: "hidden", id: "a") { ids } }');

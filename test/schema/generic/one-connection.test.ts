@@ -61,7 +61,7 @@ interface Open {
 describe('subscriptions on one connection', () => {
   let runs = 0;
 
-  it('L31, L32, L33: never go back, miss nothing, and end with the result of a fresh query', async () => {
+  it('L32, L33: never go back, miss nothing, and end with the result of a fresh query', async () => {
     await fc.assert(
       fc.property(steps, fc.constantFrom(1, 300, 1_000_000), async (script, unsentBytes) => {
         runs += 1;

@@ -77,7 +77,7 @@ describe('invalid input is refused with the name of the argument', () => {
     expect(refused.message).toContain('document');
   });
 
-  describe('M25: a document that takes too much memory', () => {
+  describe('a document that takes too much memory', () => {
     const objects = (count: number) => Array.from({ length: count }, () => ({}));
     const half = objects(Math.ceil(documentLimits.documentMemoryBytes / 2 / 190));
     const set = (path: string, value: unknown) => ({ set: { path, value } });

@@ -149,7 +149,7 @@ describe('L64: a document of a live query is updated', () => {
     expect(await counts()).toEqual([0]);
   });
 
-  it('L75: when a document changes after a custom field has read it, and before that field has its value', async () => {
+  it('when a document changes after a custom field has read it, and before that field has its value', async () => {
     customResolver.afterReading = () => {
       customResolver.afterReading = nextTurn;
       return write(api, ['tasks', 'a', { hours: 7 }]);
@@ -166,7 +166,7 @@ describe('behind a reference, a member', () => {
   const bob = (tasks: number, remarks: number) =>
     updated({ ...counted('bob', tasks), remarks: { totalCount: remarks } });
 
-  it('L73: gains and loses documents that do not change, by rules through one reference and through two', async () => {
+  it('gains and loses documents that do not change, by rules through one reference and through two', async () => {
     using client = await watch(bobs);
 
     expect(await client.after(['projects', 'secret', withAnn])).toEqual(bob(2, 1));
@@ -174,7 +174,7 @@ describe('behind a reference, a member', () => {
     expect(await client.after(['tasks', 'hidden', { project: 'q', assignee: 'cy' }])).toEqual(bob(1, 1));
   });
 
-  it('L72: hears nothing of hidden documents', async () => {
+  it('hears nothing of hidden documents', async () => {
     using client = await watch(bobs);
 
     expect(await client.after(['tasks', 'new', { project: 'secret', assignee: 'bob' }])).toEqual([]);
@@ -182,7 +182,7 @@ describe('behind a reference, a member', () => {
     expect(await client.after(['projects', 'q'], ['tasks', 'late', { project: 'q', assignee: 'bob' }])).toEqual([]);
   });
 
-  it('L72: hears nothing of hidden fields, and gets null for a document that leaves its sight', async () => {
+  it('hears nothing of hidden fields, and gets null for a document that leaves its sight', async () => {
     using client = await watch('project(id: "p") { project { lead { name } } }');
 
     expect(await client.after(['people', 'bob', { salary: 5 }])).toEqual([]);
@@ -227,7 +227,7 @@ describe('the cost of a change behind a reference', () => {
     expect(customResolver.loaded).toEqual(['p']);
   });
 
-  it('L74: is limited, and a subscription that reads more ends and leaves nothing behind', async () => {
+  it('is limited, and a subscription that reads more ends and leaves nothing behind', async () => {
     const size = 2_000;
     const all = Array.from({ length: size }, () => ({ project: 'q' }));
     await api

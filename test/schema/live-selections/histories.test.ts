@@ -230,7 +230,7 @@ async function run(history: History): Promise<void> {
 
 describe('a subscription with any selection', () => {
   it(
-    'L64, L72, L73, L75: equals a fresh query, for the admin and for a member, at slow clients and at those that resume',
+    'L64: equals a fresh query, for the admin and for a member, at slow clients and at those that resume',
     () => fc.assert(fc.property(histories, run), { numRuns: scaled(50) }),
     scaled(100_000),
   );

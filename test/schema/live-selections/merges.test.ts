@@ -64,7 +64,7 @@ function openSite() {
 }
 
 describe('the page of one project', () => {
-  it('Q35, R2: is planned without the rule, unless one of its tasks has two creators', () => {
+  it('R2: is planned without the rule, unless one of its tasks has two creators', () => {
     const plans = new RulePlans(openSite().a.state.durable);
     const rule = rights.visible('tasks') ?? nothing;
     const ruleFor = (value: string) =>
@@ -77,7 +77,7 @@ describe('the page of one project', () => {
 });
 
 describe('what a member has read behind a reference', () => {
-  it('L73, R2: is outdated when she leaves the project that a second creator gave to a task', () => {
+  it('R2: is outdated when she leaves the project that a second creator gave to a task', () => {
     const { a, settle, count, outdated } = openSite();
     const task = a.state.durable.get('tasks', 'twice');
     const [shown, other] = task && fieldReader(['project'])(task) === 'p0' ? ['p0', 'p1'] : ['p1', 'p0'];
@@ -90,7 +90,7 @@ describe('what a member has read behind a reference', () => {
     expect(count(shown)).toBe(0);
   });
 
-  it('L75: is outdated when the state is replaced without a list of the changes', () => {
+  it('is outdated when the state is replaced without a list of the changes', () => {
     const { a, b, count, outdated } = openSite();
     expect(count('p2')).toBe(5);
     put(b, 'tasks', 't0', { project: 'p3' });

@@ -15,7 +15,7 @@ const tasksIn = (...names: readonly string[]) => [
   { tasks: { totalCount: names.length, nodes: names.map((name) => ({ project: { name } })) } },
 ];
 
-it('L64, L73: a member follows writes to another replica behind references, and resumes there', async () => {
+it('L64: a member follows writes to another replica behind references, and resumes there', async () => {
   await using redis = await startRedisWithLog();
   const COLLECTIONS = fileURLToPath(new URL('tracker.ts', import.meta.url));
   const settings = { REDIS_URL: redis.url, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, COLLECTIONS };

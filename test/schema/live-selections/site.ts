@@ -76,7 +76,7 @@ export class Client extends TestReader implements Disposable {
 
   async answers(): Promise<readonly TestAnswer[]> {
     const answers: TestAnswer[] = [];
-    // The execution of an event may find that it is outdated, and cause another one (L75).
+    // The execution of an event may find that it is outdated, and cause another one.
     for (let known = -1; known < answers.length;) {
       known = answers.length;
       ticks += 1;

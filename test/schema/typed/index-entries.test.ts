@@ -13,7 +13,7 @@ const most = queryLimits.indexEntries;
 
 const upsert = 'mutation ($note: NoteInput!) { upsertNote(note: $note) { __typename } }';
 
-describe('Q17: an indexed list or map', () => {
+describe('an indexed list or map', () => {
   it('takes entries up to the limit, and a write of more is refused as a whole', async () => {
     await using api = await openApi(definitions);
     await api.run(upsert, {

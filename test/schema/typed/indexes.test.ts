@@ -71,7 +71,7 @@ describe('fields with an index', () => {
     expect(indexed.replica.counters).toMatchObject({ queriesByScan: queriesByScan + 1 });
   });
 
-  it('L22: compute totals only if a client asks for them', async () => {
+  it('compute totals only if a client asks for them', async () => {
     const page = (fields: string) =>
       indexed.run(
         `{ cars(where: { color: { eq: "red" } }, orderBy: [{ price: ASC }], first: 2) { nodes { _id } ${fields} } }`,

@@ -37,7 +37,7 @@ describe('a filter that follows a reference', () => {
     expect(await turnsOfSearch(api, request)).toBeGreaterThan(2);
   });
 
-  it('L63: does not search again when a document behind the reference changes', async () => {
+  it('does not search again when a document behind the reference changes', async () => {
     await using watched = await api.subscribe(`subscription { notes(${where}) { nodes { _id } } }`);
     expect(await watched.next()).toEqual({ notes: { nodes: [{ _id: 'one' }] } });
     const { queriesByScan } = api.replica.counters;
@@ -50,7 +50,7 @@ describe('a filter that follows a reference', () => {
 describe('a mutation whose filter follows a reference', () => {
   const rank = (id: string, rank: number) => `${id}: updateProject(id: "${id}", set: { rank: ${rank} }) { __typename }`;
 
-  it('L66: looks only at what it found and at what changed since, when it runs again at its commit', async () => {
+  it('looks only at what it found and at what changed since, when it runs again at its commit', async () => {
     await api.run(`mutation { ${rank('p1', 1)} ${rank('p2', 2)} }`);
     const { queriesByScan } = api.replica.counters;
     const updated = api.run(`mutation { updateNotes(${where}, set: { n: 2 }) { notes { _id } } }`);

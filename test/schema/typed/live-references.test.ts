@@ -55,7 +55,7 @@ describe('a live query that follows references', () => {
     expect(await watched.next()).toEqual({ notesAggregate: { groups: [{ count: 1 }] } });
   });
 
-  it('L63: notices a change that goes back to an earlier result', async () => {
+  it('notices a change that goes back to an earlier result', async () => {
     await write(`${project('1', 'isOpen: true')} ${project('2', 'isOpen: true')} ${project('3', 'isOpen: false')}
       ${note('1', 'project: "2"')}`);
     await using watched = await api.subscribe(
@@ -98,7 +98,7 @@ describe('a live query that follows references', () => {
     );
   });
 
-  it('L36, L63: resumes with only what changed on both sides meanwhile', async () => {
+  it('L36: resumes with only what changed on both sides meanwhile', async () => {
     await write(`${project('p', 'isOpen: true')} ${project('q', 'isOpen: false')} ${project('r', 'isOpen: true')}
       ${note('a', 'project: "p"')} ${note('b', 'project: "q"')} ${note('c', 'project: "r"')} ${note('d', 'project: "r"')}`);
     const firstEvent = async (after?: string) => {
@@ -155,7 +155,7 @@ describe('a live query that follows references', () => {
     ['projects', 'where: { notes: { none: { project: { is: { isOpen: { eq: true } } } } } }', 'nodes { _id isOpen }'],
     ['notesAggregate', `where: ${inOpenProjects}, groupBy: [project]`, groups],
   ])(
-    'L63: has the result of a fresh query after each transaction, also resumed: %s(%s)',
+    'has the result of a fresh query after each transaction, also resumed: %s(%s)',
     async (field, args, shown) => {
       const fresh = async () => textOf(await api.run(`{ ${field}(${args}) { ${shown} } }`));
       const watch = (after?: string) =>

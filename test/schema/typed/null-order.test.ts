@@ -11,7 +11,7 @@ const released = 'WyJtdjFSUmF2RCIsImIiLFtudWxsLFsiQiJdXV0';
 describe.each([
   ['without an index', collection('Task', fields)],
   ['with an index', collection('Task', fields, { indexes: [['rank', 'title']] })],
-])('Q28: cleared and never-set fields, %s,', (_, tasks) => {
+])('cleared and never-set fields, %s,', (_, tasks) => {
   async function openTasks() {
     const api = await openApi(checkDefinitions({ tasks }));
     await api.run(`mutation { upsertTasks(documents: [
@@ -46,16 +46,13 @@ describe.each([
   });
 });
 
-it.each([false, true])(
-  'Q28: a counter that has never counted sorts as the 0 that it shows (index: %s)',
-  async (index) => {
-    await using api = await openApi(checkDefinitions({ tasks: collection('Task', { votes: counter({ index }) }) }));
-    const votes = Object.entries({ b: -1, c: 0, e: 1 });
-    await api.run(`mutation { upsertTasks(documents: [${[...'abcde'].map((id) => `{ _id: "${id}" }`)}]) { __typename }
+it.each([false, true])('a counter that has never counted sorts as the 0 that it shows (index: %s)', async (index) => {
+  await using api = await openApi(checkDefinitions({ tasks: collection('Task', { votes: counter({ index }) }) }));
+  const votes = Object.entries({ b: -1, c: 0, e: 1 });
+  await api.run(`mutation { upsertTasks(documents: [${[...'abcde'].map((id) => `{ _id: "${id}" }`)}]) { __typename }
     ${votes.map(([id, by]) => `${id}: updateTask(id: "${id}", increment: { votes: ${by} }) { __typename }`)} }`);
-    const ids = async (way: string) =>
-      idsAt(await api.run(`{ tasks(orderBy: { votes: ${way} }) { nodes { _id } } }`), 'tasks.nodes');
+  const ids = async (way: string) =>
+    idsAt(await api.run(`{ tasks(orderBy: { votes: ${way} }) { nodes { _id } } }`), 'tasks.nodes');
 
-    expect([await ids('ASC'), await ids('DESC')]).toEqual(['bacde', 'eacdb']);
-  },
-);
+  expect([await ids('ASC'), await ids('DESC')]).toEqual(['bacde', 'eacdb']);
+});

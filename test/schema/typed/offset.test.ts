@@ -69,11 +69,11 @@ describe('an offset', () => {
     ['books(offset: null, last: 1)', 'h'],
     ['books(offset: 6)', ''],
     ['books: documents(collection: "books", offset: 5)', 'h'],
-  ])('Q25: skips only what the reader sees: %s', async (field, ids) => {
+  ])('skips only what the reader sees: %s', async (field, ids) => {
     expect(idsAt(await ann.run(`{ ${field} { nodes { _id } } }`), 'books.nodes')).toBe(ids);
   });
 
-  it('Q25: works in a reverse field and in a custom resolver', async () => {
+  it('works in a reverse field and in a custom resolver', async () => {
     const page = 'nodes { _id } totalCount pageInfo { hasPreviousPage hasNextPage }';
 
     expect(await ann.run(`{ shelf(id: "s0") { books(offset: 1, first: 1) { ${page} } } later }`)).toEqual({
@@ -87,7 +87,7 @@ describe('an offset', () => {
   it.each([
     ['offset: -1', /offset: must be 0 or more/],
     ['offset: 1, last: 1', /offset: counts from the start/],
-  ])('Q25: is refused in (%s)', async (args, message) => {
+  ])('is refused in (%s)', async (args, message) => {
     expect(await ann.refused(`{ books(${args}) { totalCount } }`)).toEqual({
       code: 'BAD_USER_INPUT',
       argument: 'offset',

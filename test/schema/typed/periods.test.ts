@@ -175,7 +175,7 @@ const eventful = [
   ...['2021-03-21', '2021-09-21', '2026-03-08', '2026-03-29', '2026-04-04', '2026-11-01'],
 ];
 
-it('L62: live groups and fresh ones, which differ only in zone or period, each agree with Intl', async () => {
+it('live groups and fresh ones, which differ only in zone or period, each agree with Intl', async () => {
   const random = new Random(seed);
   const sale = () => {
     const near = Date.parse(random.pick(eventful)) + (random.below(384) - 192) * 900_000 - random.pick([0, 1]);

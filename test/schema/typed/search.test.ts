@@ -106,16 +106,16 @@ describe('a search', () => {
     ['?!', ''],
     [' ', 'abcde'],
     [null, 'abcde'],
-  ])('Q61: for %j finds "%s"', async (search, ids) => {
+  ])('for %j finds "%s"', async (search, ids) => {
     expect(await found(ann, search)).toBe(ids);
   });
 
-  it('Q62: sorts by field, then whole words before prefixes, then frequency, then _id', async () => {
+  it('sorts by field, then whole words before prefixes, then frequency, then _id', async () => {
     expect(await found(ann, 'drag')).toBe('dbca');
     expect(await found(api.as(operator), 'dragon')).toBe('cfb');
   });
 
-  it('Q64: neither finds nor sorts by a field that the reader may not read', async () => {
+  it('neither finds nor sorts by a field that the reader may not read', async () => {
     const editor = api.as({ ...person('ann'), roles: ['editor'] });
 
     expect([await found(ann, 'on'), await found(ann, 'fire')]).toEqual(['', 'bcda']);
@@ -215,7 +215,7 @@ it('a live aggregate and a live reverse field follow a search', async () => {
   expect(idsAt(await shelf.next(), 'shelf.shelf.books.nodes')).toBe('ac');
 });
 
-it('Q17: a write may leave as many distinct words in a field as the limit says, and all are found', async () => {
+it('a write may leave as many distinct words in a field as the limit says, and all are found', async () => {
   await using api = await openLibrary();
   const admin = api.as(operator);
   const title = Array.from({ length: queryLimits.searchFieldWords }, (_, number) => `w${number}`).join(' ');

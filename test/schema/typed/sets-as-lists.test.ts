@@ -28,7 +28,7 @@ const step = fc.record({
   sought: fc.constantFrom(...members),
 });
 
-it('D21, D23, L21: filters and groups of a set equal those of its members, live too, whatever is indexed', async () => {
+it('L21: filters and groups of a set equal those of its members, live too, whatever is indexed', async () => {
   await using api = await openApi(definitions);
   const model = new Map<string, ReadonlySet<string>>();
   const texts = new Set<string>();

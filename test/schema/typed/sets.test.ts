@@ -117,7 +117,7 @@ describe('a set', () => {
     ['MERGE', ['b', 'c']],
     ['UPDATE_DIFFERENT', ['b', 'c']],
     ['INSERT_IF_ABSENT', ['a', 'b']],
-  ])('D25: has the members of an upsert with %s: %j', async (strategy, labels) => {
+  ])('has the members of an upsert with %s: %j', async (strategy, labels) => {
     await upsert(strategy, 'labels: ["a", "b"], sprints: [1], review: { by: ["x"] }');
     await upsert(strategy, 'labels: ["b", "c"]', strategy);
     expect(await read(strategy, 'labels sprints')).toEqual({ labels, sprints: [1] });
@@ -165,7 +165,7 @@ describe('a set', () => {
     });
   });
 
-  it('D24: reads a stored list, and turns it into a set with the first change', async () => {
+  it('reads a stored list, and turns it into a set with the first change', async () => {
     await storeAsIs('old', { labels: ['old', 'kept', 'old', 'much too long a label'] });
     expect(await idsOf('where: { labels: { contains: "kept" } }')).toBe('old');
     await update('old', 'add: { labels: ["new"] }, discard: { labels: ["old", "much too long a label"] }');
@@ -183,7 +183,7 @@ describe('queries of a set', () => {
     await storeAsIs('s', { team: 'q', labels: 'very slow' });
   });
 
-  it('D21: filter and search its members', async () => {
+  it('filter and search its members', async () => {
     const within = (filter: string) => idsOf(`where: { team: { eq: "q" }, ${filter} }`);
     expect(await within('labels: { contains: "slow" }')).toBe('pq');
     expect(await within('labels: { contains: "slo" }')).toBe('');
@@ -200,7 +200,7 @@ describe('queries of a set', () => {
     expect([await generic('contains: "slow"'), await generic('eq: ["slow", "Drag"]')]).toEqual(['pq', 'p']);
   });
 
-  it('D23: count a document in the group of each member, of a list too', async () => {
+  it('count a document in the group of each member, of a list too', async () => {
     const groups = async (field: string) => {
       const query = `{ issuesAggregate(where: { team: { eq: "q" } }, groupBy: [${field}]) { groups { key { ${field} } count points { sum } } } }`;
       const found: { key: Record<string, unknown>; count: number; points: { sum: number } }[] = Object(

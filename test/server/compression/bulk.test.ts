@@ -18,7 +18,7 @@ const answeredBy = (answer: Fetch) => new Connection({ url: 'http://127.0.0.1/gr
 it.each([
   ['without plugins', []],
   ['with a plugin', [{ onSubscribe: () => ({ onSubscribeResult: () => ({ onNext() {} }) }) }]],
-])('V46: one request brings the rows in 1.2 times their gzipped size, %s', async (_, plugins) => {
+])('one request brings the rows in 1.2 times their gzipped size, %s', async (_, plugins) => {
   const { server, token } = await openSite({ notes: 2_000, plugins });
   const line = World.present.openLine(server);
   const connection = connectionTo(line, token);
@@ -31,7 +31,7 @@ it.each([
   expect(connection.status.get().isConnected).toBe(true);
 });
 
-it('V47, V122: colleagues get shared blocks with all their secrets, and none of these is compressed', async () => {
+it('colleagues get shared blocks with all their secrets, and none of these is compressed', async () => {
   const { server, upsert } = await openSite();
   const cards = notesOf(600).map((note, n) => ({ ...note, pin: `the pin ${n}.` }));
   await upsert('cards', cards);
@@ -51,7 +51,7 @@ it('V47, V122: colleagues get shared blocks with all their secrets, and none of 
   }
 });
 
-it('V46: COMPRESSION=off sends plain frames', async () => {
+it('COMPRESSION=off sends plain frames', async () => {
   const { server, token } = await openSite({ notes: 300, settings: { COMPRESSION: 'off' } });
   const line = World.present.openLine(server);
   const load = new Load(connectionTo(line, token));
@@ -62,7 +62,7 @@ it('V46: COMPRESSION=off sends plain frames', async () => {
   expect(line.bytes.down).toBeGreaterThan(JSON.stringify(load.rows).length);
 });
 
-it("V46: throws Tideline's refusals", async () => {
+it("throws Tideline's refusals", async () => {
   const { server, token } = await openSite();
   const forged = `${token.slice(0, -8)}AAAAAAAA`;
 
@@ -76,7 +76,7 @@ it.each([
   ["a proxy's limit", 413, '{"message":"too large"}'],
   ['a portal', 200, '<html>'],
   ['a route that reads bytes as text', 200, Buffer.from(signature).toString()],
-])('V46: is unavailable through %s', async (_, status, body) => {
+])('is unavailable through %s', async (_, status, body) => {
   const load = new Load(answeredBy(async () => new Response(body, { status })));
 
   expect(await load.attempt()).toBe('unavailable');
@@ -85,13 +85,13 @@ it.each([
 it.each([
   ['a bad gateway', 502, Uint8Array.of()],
   ['half a frame', 200, Uint8Array.of(...signature, 0, 0, 0, 9, 0, 0, 0, 0, 1)],
-])('V46: %s is a lost line', async (_, status, body) => {
+])('%s is a lost line', async (_, status, body) => {
   const load = new Load(answeredBy(async () => new Response(body, { status })));
 
   await expect(load.attempt()).rejects.toMatchObject({ name: 'Error' });
 });
 
-it('V46: skips a sign of life, and throws the error in a frame, though the bytes come singly', async () => {
+it('skips a sign of life, and throws the error in a frame, though the bytes come singly', async () => {
   const json = Buffer.from('{"errors":[{"message":"no","extensions":{"code":"FORBIDDEN"}}]}');
   const bytes = [...signature, ...Buffer.alloc(15), json.length, ...json];
   const body = new ReadableStream({ pull: (stream) => stream.enqueue(Uint8Array.from(bytes.splice(0, 1))) });
@@ -101,7 +101,7 @@ it('V46: skips a sign of life, and throws the error in a frame, though the bytes
   });
 });
 
-it('V46: waits for the rate limit', async () => {
+it('waits for the rate limit', async () => {
   const load = new Load(answeredBy(async () => new Response('', { status: 429, headers: { 'retry-after': '30' } })));
 
   await expect(load.attempt()).rejects.toMatchObject({ code: 'RATE_LIMITED' });
@@ -110,7 +110,7 @@ it('V46: waits for the rate limit', async () => {
   expect(World.present.now).toBeGreaterThanOrEqual(30_000);
 });
 
-it('V46: outlasts a slow line, and gives up on a silent line', async () => {
+it('outlasts a slow line, and gives up on a silent line', async () => {
   const world = World.present;
   const { server, token } = await openSite({ notes: 2_000 });
   const line = world.openLine(server);
@@ -126,7 +126,7 @@ it('V46: outlasts a slow line, and gives up on a silent line', async () => {
   expect(connection.status.get().isConnected).toBe(false);
 });
 
-it('V46: a request of 700 kB gets through 32 kbit/s', async () => {
+it('a request of 700 kB gets through 32 kbit/s', async () => {
   const { server, token } = await openSite({ notes: 1 });
   const line = World.present.openLine(server);
   line.limit(4_000);
@@ -134,7 +134,7 @@ it('V46: a request of 700 kB gets through 32 kbit/s', async () => {
   expect(await new Load(connectionTo(line, token)).attempt({ padding: 'x'.repeat(700_000) })).toBe('whole');
 });
 
-it('V48: a fetch without streams gets each row once, at 32 kbit/s with a cut each minute', async () => {
+it('a fetch without streams gets each row once, at 32 kbit/s with a cut each minute', async () => {
   const { server, token } = await openSite({ notes: 5_000 });
   const line = World.present.openLine(server);
   line.limit(4_000);

@@ -47,7 +47,7 @@ async function firstFrame(query: string, scope: object, change?: object) {
 }
 
 it.each(['changes manifest', 'manifest: changes changes: manifest'])(
-  'V47: compresses all of { %s } but guarded values and credentials',
+  'compresses all of { %s } but guarded values and credentials',
   async (fields) => {
     const { json, compressed } = await firstFrame(syncOf(fields), cards);
 
@@ -57,13 +57,13 @@ it.each(['changes manifest', 'manifest: changes changes: manifest'])(
   },
 );
 
-it('V47: compresses a field whose name only another collection guards', async () => {
+it('compresses a field whose name only another collection guards', async () => {
   const { json, compressed } = await firstFrame(syncOf('changes'), { key: 'cards', collection: 'notes' });
 
   expect(compressed).toBe(json);
 });
 
-it('V47: leaves out the edge and the token of a window in a guarded order', async () => {
+it('leaves out the edge and the token of a window in a guarded order', async () => {
   const { event, compressed } = await firstFrame(syncOf('changes token'), {
     ...cards,
     orderBy: [{ pin: 'ASC' }],
@@ -76,7 +76,7 @@ it('V47: leaves out the edge and the token of a window in a guarded order', asyn
   expect(compressed).not.toContain(event.token);
 });
 
-it('V47: leaves out guarded values in patches, conflicts, digests and the records of files', async () => {
+it('leaves out guarded values in patches, conflicts, digests and the records of files', async () => {
   const patch = [
     { op: 'replace', path: '/text', value: 'OPEN' },
     { op: 'replace', path: '/pin', value: 'SECRET' },
@@ -102,7 +102,7 @@ it('V47: leaves out guarded values in patches, conflicts, digests and the record
 });
 
 it.each([syncOf('... { manifest: changes }'), 'subscription { a: cards { nodes { text: pin } } }'])(
-  'V47: compresses no secret of %s',
+  'compresses no secret of %s',
   async (query) => {
     const { json, compressed } = await firstFrame(query, cards);
 

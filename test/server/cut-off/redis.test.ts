@@ -64,7 +64,7 @@ async function replicaWithLine(seconds: number) {
 
 const clockOffBy = (milliseconds: number) => ({ timers: { ...timers, now: () => timers.now() + milliseconds } });
 
-it('P110: a replica without Redis refuses a dismissed user, also after kill -9, until it has caught up', async () => {
+it('a replica without Redis refuses a dismissed user, also after kill -9, until it has caught up', async () => {
   allowLoggedError('has been cut off from Redis');
   allowAnswer(503, '/graphql');
   const { line, environment } = await replicaWithLine(2);
@@ -94,7 +94,7 @@ it('P110: a replica without Redis refuses a dismissed user, also after kill -9, 
   expect(await statusAt(restarted, '/health/ready')).toBe(200);
 }, 120_000);
 
-it('P110: past the limit of a silent Redis, every path refuses users and visitors, and the admin can inspect', async () => {
+it('past the limit of a silent Redis, every path refuses users and visitors, and the admin can inspect', async () => {
   allowLoggedError('has been cut off from Redis');
   allowAnswer(503, '/graphql');
   allowAnswer(503, '/attachments');
@@ -159,7 +159,7 @@ it('P110: past the limit of a silent Redis, every path refuses users and visitor
   line.heal();
 }, 60_000);
 
-it('P110: the time of a stop counts only if Redis is away at the start, and a clock set back resets nothing', async () => {
+it('the time of a stop counts only if Redis is away at the start, and a clock set back resets nothing', async () => {
   allowAnswer(503, '/graphql');
   allowLoggedError('has been cut off from Redis');
   const { line, environment } = await replicaWithLine(1_800);
@@ -179,7 +179,7 @@ it('P110: the time of a stop counts only if Redis is away at the start, and a cl
   expect(await errorsAfterStart(0)).toEqual([]);
 }, 120_000);
 
-it('P110: a damaged count is taken as past the limit', async () => {
+it('a damaged count is taken as past the limit', async () => {
   allowAnswer(503, '/graphql');
   allowLoggedError('has been cut off from Redis');
   const { line, environment } = await replicaWithLine(1_800);

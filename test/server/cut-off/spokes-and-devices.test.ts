@@ -33,7 +33,7 @@ async function openLinked(replicas = 1) {
   return { hub, spoke, states: () => Promise.all(spoke.replicas.map(stateOf)) };
 }
 
-describe('P110: a spoke', () => {
+describe('a spoke', () => {
   it('that is idle and linked stays ready at all replicas', async () => {
     const { hub, spoke, states } = await openLinked(2);
     await pass(400_000);
@@ -96,7 +96,7 @@ describe('P110: a spoke', () => {
   });
 });
 
-describe('P110: at a replica that is past the limit,', () => {
+describe('at a replica that is past the limit,', () => {
   // The plugin lets the server review each refused write.
   it('a device shows its rows, and keeps its writes', async () => {
     allowLoggedError('has been cut off from Redis');

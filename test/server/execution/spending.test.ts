@@ -61,7 +61,7 @@ function openSpending(settings = {}) {
   return { clock, run, scan, pass };
 }
 
-it('Q50: three tabs that each load a screen ten times in a row never wait, even if each load takes 300 ms', async () => {
+it('three tabs that each load a screen ten times in a row never wait, even if each load takes 300 ms', async () => {
   const { scan, pass } = openSpending();
   const loads = Array.from({ length: 30 }, () => scan(ada, 300));
   await pass(30 * 300 + 100);
@@ -75,19 +75,16 @@ it.each([
   // 6,000 of the cheapest operations, of a millisecond each.
   { scans: 1, settings: { CLIENT_COST_PER_MINUTE: '60000' }, share: 0.1 },
   { scans: 1, settings: { CLIENT_COST_PER_MINUTE: '100' }, share: 1 / 60 },
-])(
-  'Q50: $scans endless scans with the settings $settings get a share of $share',
-  async ({ scans, settings, share }) => {
-    const { clock, scan, pass } = openSpending(settings);
-    for (let count = 0; count < scans; count += 1) scan(ada, Number.POSITIVE_INFINITY);
-    await pass(25_000);
-    const before = clock.processorTime;
-    await pass(60_000);
-    expect((clock.processorTime - before) / 60_000).toBeCloseTo(share, 2);
-  },
-);
+])('$scans endless scans with the settings $settings get a share of $share', async ({ scans, settings, share }) => {
+  const { clock, scan, pass } = openSpending(settings);
+  for (let count = 0; count < scans; count += 1) scan(ada, Number.POSITIVE_INFINITY);
+  await pass(25_000);
+  const before = clock.processorTime;
+  await pass(60_000);
+  expect((clock.processorTime - before) / 60_000).toBeCloseTo(share, 2);
+});
 
-it('Q50: beside its endless scan, a client runs short operations at once and longer ones slowly', async () => {
+it('beside its endless scan, a client runs short operations at once and longer ones slowly', async () => {
   const { run, scan, pass } = openSpending();
   scan(ada, Number.POSITIVE_INFINITY);
   await pass(20_000);
@@ -100,7 +97,7 @@ it('Q50: beside its endless scan, a client runs short operations at once and lon
   expect(own.isDone).toBe(true);
 });
 
-it('Q50: a client is refused for five seconds at most, however long one turn of its operation took', async () => {
+it('a client is refused for five seconds at most, however long one turn of its operation took', async () => {
   const { run, pass } = openSpending();
   run(ada, 60_000);
   expect(() => run(ada, 1)).toThrow(refusal(5));
@@ -109,7 +106,7 @@ it('Q50: a client is refused for five seconds at most, however long one turn of 
   expect(() => run(ada, 1)).not.toThrow();
 });
 
-it('Q50: a client that sends short operations without a pause is refused', () => {
+it('a client that sends short operations without a pause is refused', () => {
   const { clock, run } = openSpending();
   expect(() => {
     while (clock.processorTime < 60_000) run(ada, 0.9);
@@ -118,7 +115,7 @@ it('Q50: a client that sends short operations without a pause is refused', () =>
   expect(clock.processorTime).toBeCloseTo(10_500 / 0.9, -1);
 });
 
-it('Q50: a client is refused while too many of its operations wait', async () => {
+it('a client is refused while too many of its operations wait', async () => {
   const { run, scan, pass } = openSpending();
   run(ada, rateLimits.clientReserveMilliseconds + 400);
   for (let count = 0; count < rateLimits.clientWaitingOperations; count += 1) scan(ada, 5);

@@ -33,7 +33,7 @@ async function post(tunnel: unknown, { replica = 1, sub = 'ann' } = {}) {
 
 const open = (sub = 'ann') => post({ write: { offset: 0, text: greeting }, read: after(0) }, { replica: 0, sub });
 
-it('L87: a repeated write counts once, and a repeated read brings the same', async () => {
+it('a repeated write counts once, and a repeated read brings the same', async () => {
   const { id, data } = await open();
   expect(data).toEqual([acknowledged]);
 
@@ -65,7 +65,7 @@ it.each([{ closes: true }, { write: { offset: 99, text: '' } }, { read: after(2)
   },
 );
 
-it.each(['stop', 'kill'] as const)('L88: after a %s of its replica, another one closes the tunnel', async (end) => {
+it.each(['stop', 'kill'] as const)('after a %s of its replica, another one closes the tunnel', async (end) => {
   const { id } = await open();
 
   await site.at(0)[end]();
@@ -73,7 +73,7 @@ it.each(['stop', 'kill'] as const)('L88: after a %s of its replica, another one 
   expect(await post({ id, read: after(1) })).toMatchObject({ status: 200, data: [gone] });
 });
 
-it('L88: a replica that is cut from Redis does not call the tunnel of another one closed', async () => {
+it('a replica that is cut from Redis does not call the tunnel of another one closed', async () => {
   allowAnswer(503, '/graphql');
   const { id } = await open();
 

@@ -1,4 +1,4 @@
-/** S70. A server that restarts while its issuer is away verifies tokens by the keys that it has stored. */
+/** A server that restarts while its issuer is away verifies tokens by the keys that it has stored. */
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ async function afterFirstRun() {
   return { issuer, file, run };
 }
 
-it('S70: the stored keys serve while the issuer fails or cannot be reached', async () => {
+it('the stored keys serve while the issuer fails or cannot be reached', async () => {
   const { issuer, run } = await afterFirstRun();
 
   issuer.body = '<html>Sign in to this network</html>';

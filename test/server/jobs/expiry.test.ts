@@ -37,7 +37,7 @@ describe('an expired document', () => {
     await write(site, 'invitations', [invitation('next', '03:00', 'code: "x"')]);
   });
 
-  it('O52: goes in a bounded batch, found by the index, however many are due', async () => {
+  it('goes in a bounded batch, found by the index, however many are due', async () => {
     const timers = new SkippingClock(at('00:00'));
     const sizes: number[] = [];
     const all = sink({
@@ -66,7 +66,7 @@ describe('an expired document', () => {
     expect(await scans()).toEqual(scansBefore);
   });
 
-  it('O54: that beforeCommit keeps holds up no other, is reported, and goes once it may', async () => {
+  it('that beforeCommit keeps holds up no other, is reported, and goes once it may', async () => {
     allowLoggedError('an expired document cannot be removed');
     const timers = new SkippingClock(at('00:00'));
     const logger = { ...quiet, error: vi.fn() };

@@ -49,7 +49,7 @@ describe('a prolongation at another replica', () => {
   const prolong = `mutation { updateInvitation(id: "i", set: { until: "${at('09:00')}" }) { __typename } }`;
   const shown = '{ invitation(id: "i") { until text } }';
 
-  it('O53: keeps the whole document if it reaches the log before the removal', async () => {
+  it('keeps the whole document if it reaches the log before the removal', async () => {
     // Without the option, b makes an ordinary write, as it does before the instant.
     const { a, b, held } = await openTwo((name, isRemoval) => name === 'a' && isRemoval, false);
 
@@ -61,7 +61,7 @@ describe('a prolongation at another replica', () => {
     expect(await a.run(shown)).toEqual({ invitation: { until: at('09:00'), text: 'whole' } });
   });
 
-  it('O55: fails, and leaves no remnant, if the removal comes first', async () => {
+  it('fails, and leaves no remnant, if the removal comes first', async () => {
     const { a, b, held } = await openTwo((name, isRemoval) => name === 'b' || isRemoval, true);
     const answer = clientOf(b.url).ask(prolong, {}, admin);
     await eventually('the prolongation is on its way', () => held.has('b'));

@@ -39,7 +39,7 @@ const reaches = (site: Site, metric: string, value: number) =>
   eventually(`${metric} is ${value}`, async () => (await metricOf(site, metric)) === value);
 
 describe('a schedule', () => {
-  it('O11, O50: runs at each due time, and once after an outage', async () => {
+  it('runs at each due time, and once after an outage', async () => {
     const timers = new SkippingClock(at('00:30'));
     const dueTimes: string[] = [];
     const definitions = hourly((tools) => {
@@ -65,7 +65,7 @@ describe('a schedule', () => {
     expect(await counted(again)).toBe(3);
   });
 
-  it('O56: runs once when the admin asks, and at its usual time too', async () => {
+  it('runs once when the admin asks, and at its usual time too', async () => {
     const timers = new SkippingClock(at('00:30'));
     const dueTimes: string[] = [];
     let release = () => {};
@@ -95,7 +95,7 @@ describe('a schedule', () => {
     expect(await counted(site)).toBe(2);
   });
 
-  it('O51: is tried again a few times, with writes that count once, and then waits for the next due time', async () => {
+  it('is tried again a few times, with writes that count once, and then waits for the next due time', async () => {
     allowLoggedError('a schedule has failed');
     const timers = new SkippingClock(at('00:30'));
     const logger = { ...quiet, error: vi.fn() };
@@ -152,7 +152,7 @@ describe('a schedule', () => {
     expect(timers.now()).toBeLessThan(Date.parse('2030-06-01'));
   });
 
-  it('O11: runs at one of two replicas, and the other finishes a run that was cut short', async () => {
+  it('runs at one of two replicas, and the other finishes a run that was cut short', async () => {
     await using redis = await startRedis();
     const timers = new SkippingClock(at('00:59'));
     const runs: string[] = [];

@@ -18,7 +18,7 @@ const write = (site: Site, note: string) => site.run(`mutation { upsertNote(note
 const isRight = (instant: string) => Math.abs(Date.parse(instant) - Date.now()) < minute;
 const rightTime = expect.toSatisfy(isRight);
 
-it('S52: later writes have the right time and win, at the replica and at one that has seen the wrong time', async () => {
+it('later writes have the right time and win, at the replica and at one that has seen the wrong time', async () => {
   const a = await openSite(defineCollections(sources));
   const b = await openPeer(a);
   const read = (site: Site) => site.run('{ note(id: "n") { text at } replica { clock lastWriteAt } }');
@@ -40,7 +40,7 @@ it('S52: later writes have the right time and win, at the replica and at one tha
   }
 });
 
-it.each([year, 10 * minute])('S52: a schedule goes on after a clock that was %d ms ahead', async (ahead) => {
+it.each([year, 10 * minute])('a schedule goes on after a clock that was %d ms ahead', async (ahead) => {
   const runs: boolean[] = [];
   const definitions = defineCollections(sources, {
     schedules: { often: schedule('* * * * * *', ({ dueAt }) => runs.push(isRight(dueAt))) },
@@ -56,7 +56,7 @@ it.each([year, 10 * minute])('S52: a schedule goes on after a clock that was %d 
   expect(runs.at(-1)).toBe(true);
 });
 
-it('S52: expiry and a sink go on, although both had failed while the clock was ahead', async () => {
+it('expiry and a sink go on, although both had failed while the clock was ahead', async () => {
   allowLoggedError('an expired document cannot be removed');
   const notes = collection('Note', fields, {
     beforeCommit: ({ before, after }) =>
@@ -85,7 +85,7 @@ it('S52: expiry and a sink go on, although both had failed while the clock was a
   expect(attempts).toContain(0);
 });
 
-it('S52: a link that was cut while the clock was ahead shows its lag', async () => {
+it('a link that was cut while the clock was ahead shows its lag', async () => {
   const hub = await openHub();
   const spoke = await hub.openSpoke('store-7');
   const { clock } = spoke;

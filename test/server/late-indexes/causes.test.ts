@@ -36,7 +36,7 @@ async function deployed(
 }
 
 it(
-  'Q100: after a deploy, only the requests that need the new index wait for it',
+  'after a deploy, only the requests that need the new index wait for it',
   async () => {
     await using folder = await temporaryFolder();
     const turns = new HeldBuilds();
@@ -67,7 +67,7 @@ it(
 );
 
 it(
-  'Q102: a count waits for the index of incomplete documents, and a page does not',
+  'a count waits for the index of incomplete documents, and a page does not',
   async () => {
     await using folder = await temporaryFolder();
     const turns = new HeldBuilds();
@@ -88,7 +88,7 @@ it(
 );
 
 it(
-  'Q101: a wait ends at its limit, and later requests scan at once',
+  'a wait ends at its limit, and later requests scan at once',
   async () => {
     await using folder = await temporaryFolder();
     const turns = new HeldBuilds();
@@ -115,7 +115,7 @@ it(
 );
 
 it(
-  'Q100: no write scans after an import, at either replica, after a restart during the merge, or after a load',
+  'no write scans after an import, at either replica, after a restart during the merge, or after a load',
   async () => {
     await using redis = await startRedisWithLog();
     await using folder = await temporaryFolder();

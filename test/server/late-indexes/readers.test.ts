@@ -56,7 +56,7 @@ const ids = 'nodes { _id }';
 const ofTeam = 'where: { teamId: { eq: "t1" } }';
 const byCode = 'where: { code: { eq: "code7" } }';
 
-describe('Q100: a query waits for its index', () => {
+describe('a query waits for its index', () => {
   it.each([
     ['a page', 'admin', `issues(${byCode}) { ${ids} }`],
     ['a sorted page', 'admin', `issues(orderBy: { rank: DESC }, first: 3) { ${ids} }`],
@@ -82,7 +82,7 @@ describe('Q100: a query waits for its index', () => {
     expect(answer).toEqual(await ask(who, `{ ${field} }`));
   });
 
-  it('Q102: but not if it reads little without', async () => {
+  it('but not if it reads little without', async () => {
     using reads = await deferred(large);
     const fields = [
       'issue(id: "i3") { title }',
@@ -95,7 +95,7 @@ describe('Q100: a query waits for its index', () => {
     expect(reads.awaited).toEqual([]);
   });
 
-  it('Q102: nor if no index would serve it', async () => {
+  it('nor if no index would serve it', async () => {
     using reads = await deferred(large);
     const answer = await ask('admin', '{ issues(where: { points: { eq: 4 } }, first: 0) { totalCount } }');
     expect([answer, reads.awaited]).toEqual([{ issues: { totalCount: 1 } }, []]);
@@ -103,7 +103,7 @@ describe('Q100: a query waits for its index', () => {
   });
 });
 
-describe('Q100: a subscription waits for its indexes', () => {
+describe('a subscription waits for its indexes', () => {
   const scope = (more: string) => `subscription { sync(scopes: [{ key: "a", collection: ${more} }]) { changes } }`;
   it.each([
     ['a live query', 'admin', `subscription { issues(${byCode}) { ${ids} } }`],
@@ -128,7 +128,7 @@ describe('Q100: a subscription waits for its indexes', () => {
   });
 });
 
-it('Q100: the upkeep of an open subscription cannot wait, but it ends the deferral', async () => {
+it('the upkeep of an open subscription cannot wait, but it ends the deferral', async () => {
   await using events = watch(server, admin, `subscription { issues(orderBy: { rank: DESC }, first: 1) { ${ids} } }`);
   await events.next();
   using reads = await deferred(['issues']);
@@ -144,7 +144,7 @@ it('Q100: the upkeep of an open subscription cannot wait, but it ends the deferr
   await eventually('the indexes are whole', () => !reads.indexes.isBuilding());
 });
 
-describe('Q103: a write waits for the indexes of its checks', () => {
+describe('a write waits for the indexes of its checks', () => {
   const create = (id: string, team: string) =>
     `mutation { upsertIssue(issue: { _id: "${id}", team: "${team}" }) { issue { _id } } }`;
 
@@ -206,7 +206,7 @@ describe('Q103: a write waits for the indexes of its checks', () => {
   });
 });
 
-it('Q103: the audit log names no document that only the abandoned run has created', async () => {
+it('the audit log names no document that only the abandoned run has created', async () => {
   using reads = await deferred(['issues']);
 
   const mutation = `mutation { upsertTeam(team: { name: "new" }) { __typename } noteCount(${byCode}) { name } }`;

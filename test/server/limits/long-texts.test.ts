@@ -32,7 +32,7 @@ it.each([
   'updateThing(id: "a", set: { title: $text }) { __typename }',
   'updateThings(where: { _id: { eq: "a" } }, add: { topics: [$text] }) { __typename }',
   'note(title: $text)',
-])('Q69: %s splits a long text in turns, also for the index and a live search', async (field) => {
+])('%s splits a long text in turns, also for the index and a live search', async (field) => {
   await using api = await openThings();
   await api.run('mutation { upsertThing(thing: { _id: "a" }) { __typename } }');
   await using live = await api.subscribe('subscription { things(search: "欢迎") { totalCount } }');
@@ -44,7 +44,7 @@ it.each([
   expect(await live.next()).toEqual({ things: { totalCount: 1 } });
 });
 
-it('Q69: a text that no resolver has counted is split in turns, from the log and for a new index', async () => {
+it('a text that no resolver has counted is split in turns, from the log and for a new index', async () => {
   await using folder = await temporaryFolder();
   const indexes = [textIndex(undefined)];
   const write = ({ replica }: OpenReplica, id: string) => {

@@ -19,7 +19,7 @@ async function openSites() {
   return { hub, shop };
 }
 
-it('S75: a cut-off spoke accepts a pass after a restart, with its roles and claims, until it runs out', async () => {
+it('a cut-off spoke accepts a pass after a restart, with its roles and claims, until it runs out', async () => {
   const { hub, shop } = await openSites();
   const token = await minuteTokenOf('ann', { roles: ['clerk'], store: '7' });
   const given = [await askForPass(hub, bearer(token)), await askForPass(shop, bearer(token))];
@@ -38,7 +38,7 @@ it('S75: a cut-off spoke accepts a pass after a restart, with its roles and clai
   expect(await subjectAt(shop, given[0]?.pass)).toMatch(/^the offline pass has run out/);
 });
 
-it('S75: a spoke that cannot read the key of a token asks for the pass', async () => {
+it('a spoke that cannot read the key of a token asks for the pass', async () => {
   const hub = await openPassHub();
   const iss = 'https://issuer.example';
   const issuer = World.present.listen(createServer((_, response) => response.writeHead(503).end()));
@@ -55,7 +55,7 @@ it('S75: a spoke that cannot read the key of a token asks for the pass', async (
   expect(await subjectAt(shop, await passOf(hub, 'ann', { iss }))).toBe('ann');
 });
 
-it('S72: a pass is worthless at the hub, and at the spoke of a hub with the same secrets', async () => {
+it('a pass is worthless at the hub, and at the spoke of a hub with the same secrets', async () => {
   const { hub, shop } = await openSites();
   const otherShop = await (await openPassHub()).openSpoke('store-8');
   await settled();
@@ -66,7 +66,7 @@ it('S72: a pass is worthless at the hub, and at the spoke of a hub with the same
   expect(await subjectAt(otherShop, await passOf(otherShop, 'ann'))).toBe('ann');
 });
 
-it('S74: only a valid credential of a user gets a pass, so a pass cannot renew itself', async () => {
+it('only a valid credential of a user gets a pass, so a pass cannot renew itself', async () => {
   const { hub, shop } = await openSites();
   const expired = await minuteTokenOf('ann');
   const ofAnn = await passOf(hub, 'ann');
@@ -77,7 +77,7 @@ it('S74: only a valid credential of a user gets a pass, so a pass cannot renew i
       expect(await askForPass(server, headers)).toMatchObject({ status: 401, pass: undefined });
 });
 
-it("S74: a spoke's own token gets no pass, and a cut-off spoke gives none", async () => {
+it("a spoke's own token gets no pass, and a cut-off spoke gives none", async () => {
   const { hub, shop } = await openSites();
   const ofSpoke = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, jwtSecret);
   const relay = (headers: Record<string, string>) => fetch(`${hub.url}/link/pass`, { method: 'POST', headers });
@@ -90,7 +90,7 @@ it("S74: a spoke's own token gets no pass, and a cut-off spoke gives none", asyn
   expect(await askForPass(shop, bearer(await minuteTokenOf('ann')))).toMatchObject({ status: 200, pass: null });
 });
 
-it('S73: a pass shows no claim, and cannot be given to another subject', async () => {
+it('a pass shows no claim, and cannot be given to another subject', async () => {
   const { hub, shop } = await openSites();
   const ofAnn = await passOf(hub, 'ann', { store: '7' });
   const [header, , signature] = ofAnn.split('.');
@@ -100,7 +100,7 @@ it('S73: a pass shows no claim, and cannot be given to another subject', async (
   expect(await subjectAt(shop, [header, ofBob, signature].join('.'))).toMatch(/not signed/);
 });
 
-it.each(['hub', 'shop'] as const)('S75: endSessions at the %s voids a pass, and a new sign-in gets one', async (at) => {
+it.each(['hub', 'shop'] as const)('endSessions at the %s voids a pass, and a new sign-in gets one', async (at) => {
   const sites = await openSites();
   const { hub, shop } = sites;
   const oldToken = await minuteTokenOf('ann');
@@ -117,7 +117,7 @@ it.each(['hub', 'shop'] as const)('S75: endSessions at the %s voids a pass, and 
   expect(await subjectAt(shop, await passOf(shop, 'ann'))).toBe('ann');
 });
 
-it('S72: unsetting the variable ends all passes for good, and fewer hours shorten them', async () => {
+it('unsetting the variable ends all passes for good, and fewer hours shorten them', async () => {
   const { hub, shop } = await openSites();
   const deploy = (hours: string) => hub.site.deploy({ settings: { OFFLINE_PASS_HOURS: hours } }).then(() => settled());
   const first = await passOf(shop, 'ann');
@@ -141,7 +141,7 @@ it('S72: unsetting the variable ends all passes for good, and fewer hours shorte
   expect(World.present.errors).toEqual([]);
 });
 
-it('S72: all replicas of a hub sign with one key', async () => {
+it('all replicas of a hub sign with one key', async () => {
   const hub = await openPassHub({ replicas: 2 });
   const shop = await hub.openSpoke('store-7');
   await settled();
@@ -149,7 +149,7 @@ it('S72: all replicas of a hub sign with one key', async () => {
   for (const replica of hub.replicas) expect(await subjectAt(shop, await passOf(replica, 'ann'))).toBe('ann');
 });
 
-it('S75: a spoke that is stricter with tokens than its hub is as strict with passes', async () => {
+it('a spoke that is stricter with tokens than its hub is as strict with passes', async () => {
   const hub = await openPassHub();
   const shop = await hub.openSpoke('store-7', {
     settings: { JWT_REQUIRED_CLAIMS: '{"store":"7"}', JWT_AUDIENCE: 'till' },

@@ -121,7 +121,7 @@ it.each([
     { code: 'QUOTA', retry: 'same', retryAssumed: true },
   ],
   [{ http: { status: 408 } }, { code: 'BAD_USER_INPUT', retry: 'never', retryAssumed: true }],
-])('W90: the server invents no wait for %j', async (extensions, shown) => {
+])('the server invents no wait for %j', async (extensions, shown) => {
   refusal = { place: 'onExecute', extensions };
   const response = await ann.post({ query });
   expect([response.status, response.headers.get('retry-after')]).toEqual([extensions.http.status, null]);

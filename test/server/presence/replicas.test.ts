@@ -16,7 +16,7 @@ const open = (REDIS_URL: string, REPLICA_ID: string, logger?: Logger) =>
 const presenceConnections = async ({ client }: RedisServer) =>
   String(await client.client('LIST')).match(/name=tideline:presence/g)?.length ?? 0;
 
-it('E2, E3: members of two replicas see each other, until they lose access or their replica stops', async () => {
+it('members of two replicas see each other, until they lose access or their replica stops', async () => {
   await using redis = await startRedisWithLog();
   await using a = await open(redis.url, 'a');
   await using b = await open(redis.url, 'b');
@@ -69,7 +69,7 @@ it('a cut-off replica shows its own clients, and the others catch up once it is 
   await expect.poll(() => [anns.shown(), bobs.shown()].join()).toBe('ann: 2,bob: 3,ann: 2,bob: 3');
 });
 
-it('E11: without the right to its channels a site works, warns once, and needs no restart once it has it', async () => {
+it('without the right to its channels a site works, warns once, and needs no restart once it has it', async () => {
   await using redis = await startRedisWithLog();
   const channels = ['deltas', 'heartbeats', 'transfer*'].map((name) => `&{tideline}:${name}`);
   const rights = documentedRights('tideline').flatMap((rule) => (rule.startsWith('&') ? channels : [rule]));

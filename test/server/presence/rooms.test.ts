@@ -19,7 +19,7 @@ const pageOf = async (name: string) => new Page(server, await user(name));
 const notFound = [{ extensions: { code: 'DOCUMENT_NOT_FOUND' } }];
 
 describe('a room', () => {
-  it('E1: shows all its members in each event, until they leave or their connection ends', async () => {
+  it('shows all its members in each event, until they leave or their connection ends', async () => {
     await addIssue(server, 'whole', 'ann', 'bob');
     await using ann = await pageOf('ann');
     await using bob = await pageOf('bob');
@@ -61,7 +61,7 @@ describe('a room', () => {
     ]);
   });
 
-  it('E5: gives each connection one key, and shows the subject of its token whatever its value says', async () => {
+  it('gives each connection one key, and shows the subject of its token whatever its value says', async () => {
     await addIssue(server, 'keys', 'ann');
     await addIssue(server, 'keys too', 'ann');
     await using one = await pageOf('ann');
@@ -87,7 +87,7 @@ describe('a room', () => {
     expect(reading.shown()).toEqual(['ann: 5']);
   });
 
-  it('E12: answers each move and each refusal when it is crowded, also if no event follows', async () => {
+  it('answers each move and each refusal when it is crowded, also if no event follows', async () => {
     await addIssue(server, 'crowd', 'ann', 'bob');
     const anns = await user('ann');
     const others = Array.from({ length: 49 }, () => new Page(server, anns));
@@ -132,7 +132,7 @@ describe('a room', () => {
   });
 });
 
-describe('E3: the read rule of the document', () => {
+describe('the read rule of the document', () => {
   it('refuses a hidden document exactly as a missing one', async () => {
     await using eve = await pageOf('eve');
     const refusals = async () => {

@@ -11,7 +11,7 @@ import { metric, openInWorld } from './site.ts';
 
 beforeEach(openWorld);
 
-it('E6: moves store nothing, cost nothing and leave no line in the audit log', async () => {
+it('moves store nothing, cost nothing and leave no line in the audit log', async () => {
   let AUDIT_LOG = '';
   await using server = await openInWorld(definitions, (folder) => {
     AUDIT_LOG = join(folder, 'audit.log');
@@ -29,7 +29,7 @@ it('E6: moves store nothing, cost nothing and leave no line in the audit log', a
   await write(server, 'updateIssue(id: "i", set: { title: "new" }) { __typename }', await user('ann'));
 });
 
-it('E7: executes an event once for readers with different rights', async () => {
+it('executes an event once for readers with different rights', async () => {
   await using server = await openInWorld(definitions);
   await addIssue(server, 'i', 'ann', 'bob');
   await using ann = new Page(server, await user('ann'));
@@ -47,7 +47,7 @@ it('E7: executes an event once for readers with different rights', async () => {
   expect(execute.mock.calls.filter(([, , , root]) => root instanceof RoomEvent)).toHaveLength(1);
 });
 
-it('E3: gives a reader that has fallen behind only the newest values, as an initial event', async () => {
+it('gives a reader that has fallen behind only the newest values, as an initial event', async () => {
   await using server = await openInWorld(definitions);
   await addIssue(server, 'i', 'ann', 'bob');
   await write(server, `updateIssue(id: "i", set: { title: "${'x'.repeat(50_000)}" }) { __typename }`);

@@ -49,7 +49,7 @@ async function stream({ url }: Site, path: string, headers: Environment = admin)
   return { status, events, closed };
 }
 
-it('O10: serves pages of events after a cursor', async () => {
+it('serves pages of events after a cursor', async () => {
   const site = await openSite(notes);
   await site.write('a', 'b', 'c');
 
@@ -62,7 +62,7 @@ it('O10: serves pages of events after a cursor', async () => {
   expect(idsIn((await pull(site, `all?after=${first.events[0]?.cursor}`)).events)).toEqual(['b', 'c']);
 });
 
-it('O10: streams events as they come, resumes after Last-Event-ID, and ends with the server', async () => {
+it('streams events as they come, resumes after Last-Event-ID, and ends with the server', async () => {
   const site = await openSite(notes);
   await site.write('a');
   const first = await stream(site, 'all');
@@ -78,7 +78,7 @@ it('O10: streams events as they come, resumes after Last-Event-ID, and ends with
   await Promise.all([first.closed, resumed.closed]);
 });
 
-it('O10: refuses readers whom the sink does not name, and cursors that it cannot continue', async () => {
+it('refuses readers whom the sink does not name, and cursors that it cannot continue', async () => {
   const site = await openSite(notes);
   const ada = await user('ada');
   const { cursor: foreign } = await pull(site, 'open');
@@ -136,7 +136,7 @@ const write = fc.record({
   isRemoval: fc.constantFrom(false, false, false, true),
 });
 
-it('O31: shows a member the same events in two worlds that differ in what the member may not see', async () => {
+it('shows a member the same events in two worlds that differ in what the member may not see', async () => {
   const site = await openSite(teams);
   const ada = await user('ada');
   await site.run(`mutation {

@@ -66,7 +66,7 @@ function withResolver() {
 const counting = { ...sources, totals: collection('Total', { count: counter() }) };
 const totalAt = (site: Site) => site.run('{ total(id: "t") { count } }');
 
-it('O7: counts the writes of a handler once, after a failure and in a replay', async () => {
+it('counts the writes of a handler once, after a failure and in a replay', async () => {
   const results: unknown[] = [];
   const site = await openSite(
     defineCollections(counting, {
@@ -93,7 +93,7 @@ it('O7: counts the writes of a handler once, after a failure and in a replay', a
   expect(await totalAt(site)).toEqual({ total: { count: 2 } });
 });
 
-it('O7: counts the named writes of a batch once, whichever batch an event comes in', async () => {
+it('counts the named writes of a batch once, whichever batch an event comes in', async () => {
   const batches: string[] = [];
   const site = await openSite(
     defineCollections(counting, {
@@ -124,7 +124,7 @@ it('O7: counts the named writes of a batch once, whichever batch an event comes 
   expect(await totalAt(site)).toEqual({ total: { count: 3 } });
 });
 
-it('O32: does not give a sink the writes of its own handler, but gives them to other sinks', async () => {
+it('does not give a sink the writes of its own handler, but gives them to other sinks', async () => {
   const got: Record<'own' | 'other', unknown[]> = { own: [], other: [] };
   const site = await openSite(
     defineCollections(sources, {
@@ -150,7 +150,7 @@ it('O32: does not give a sink the writes of its own handler, but gives them to o
   expect(got).toEqual({ own: ['a', 'b'], other: ['a', 'a!', 'b', 'b!'] });
 });
 
-it('O32: ends a loop of two handlers, and says so', async () => {
+it('ends a loop of two handlers, and says so', async () => {
   const site = await openSite(
     defineCollections(sources, {
       sinks: {
@@ -200,7 +200,7 @@ it('fails an event whose handler has not awaited a refused transaction, but not 
   expect((await site.steer('/careless/dead-letters', 'GET')).deadLetters[0].problem).toContain('forgotten');
 });
 
-it('O31: gives a sink with a role what the rules show to that role, and lets it write only as they allow', async () => {
+it('gives a sink with a role what the rules show to that role, and lets it write only as they allow', async () => {
   const events: SinkEvent[] = [];
   const fields = { state: string(), salary: string({ read: role('payroll') }) };
   const people = collection('Person', fields, { access: { read: role('indexer')({ state: { eq: 'public' } }) } });
@@ -235,7 +235,7 @@ it('O31: gives a sink with a role what the rules show to that role, and lets it 
   expect(refusals).toEqual(['FORBIDDEN', 'FORBIDDEN']);
 });
 
-it('O8: blocks a sink at a failing event, says why, and goes on once an operator skips it', async () => {
+it('blocks a sink at a failing event, says why, and goes on once an operator skips it', async () => {
   allowLoggedError('an event has become a dead letter');
   const got: string[] = [];
   const site = await openSite(
@@ -271,7 +271,7 @@ it('O8: blocks a sink at a failing event, says why, and goes on once an operator
   expect(got).toEqual(['a', 'b']);
 });
 
-it('O8: keeps a dead letter over a restart, and sends it again as it was', async () => {
+it('keeps a dead letter over a restart, and sends it again as it was', async () => {
   allowLoggedError('an event has become a dead letter');
   const attempts: object[] = [];
   const definitions = (isBroken: boolean) => {

@@ -15,7 +15,7 @@ const failing = sink({
   handle: () => Promise.reject(new Error('broken')),
 });
 
-it('O34: keeps the dead letters and the pause of a removed sink for as long as its events, and no longer', async () => {
+it('keeps the dead letters and the pause of a removed sink for as long as its events, and no longer', async () => {
   allowLoggedError('an event has become a dead letter');
   const timers = new SkippingClock('2030-01-01T00:00:00Z');
   const site = await openSite(defineCollections(sources, { sinks: { gone: failing, kept: failing } }), {}, { timers });

@@ -32,7 +32,7 @@ it('O5: delivers the writes of all replicas from one, and from another after its
   expect(await b.status()).toMatchObject({ here: { delivered: 1 } });
 });
 
-it('O8: shows a failure at the other replica, and takes commands there', async () => {
+it('shows a failure at the other replica, and takes commands there', async () => {
   const receiver = await openReceiver((response, _, count) =>
     response.writeHead(count === 1 ? 503 : 200, { 'retry-after': '3600' }).end(),
   );

@@ -106,7 +106,7 @@ it("holds a handler's writes to sequences and to beforeCommit", async () => {
   });
 });
 
-it('O10: shows a user neither a collection with api: false, nor a field that a filter hides', async () => {
+it('shows a user neither a collection with api: false, nor a field that a filter hides', async () => {
   await openWorld();
   const access = { read: signedIn };
   const people = collection('Person', { mail: string({ read: signedIn({ _id: { eq: claim('sub') } }) }) }, { access });

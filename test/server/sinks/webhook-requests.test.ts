@@ -7,7 +7,7 @@ import { hooked, idsIn, openReceiver, openSite, type Received, secret } from './
 const verified = ({ body, headers }: Received, key = secret) =>
   new Webhook(key).verify(body, Object.fromEntries(Object.entries(headers).map(([name, text]) => [name, `${text}`])));
 
-it('O6: signs each request so that the library of Standard Webhooks verifies it, with either of two secrets', async () => {
+it('signs each request so that the library of Standard Webhooks verifies it, with either of two secrets', async () => {
   const [second, foreign] = [2, 3].map((byte) => `whsec_${Buffer.alloc(24, byte).toString('base64')}`);
   const receiver = await openReceiver();
   const site = await openSite(hooked(), { ...receiver.variables, HOOK_SECRET: `${secret} ${second}` });
@@ -25,7 +25,7 @@ it('O6: signs each request so that the library of Standard Webhooks verifies it,
   }
 });
 
-it('O6: follows no redirect, and sends a failed batch again under the same id', async () => {
+it('follows no redirect, and sends a failed batch again under the same id', async () => {
   const receiver = await openReceiver((response, _, count) =>
     response.writeHead(count === 1 ? 307 : 200, { location: '/elsewhere' }).end(),
   );

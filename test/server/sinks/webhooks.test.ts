@@ -32,7 +32,7 @@ async function openSmallReceiver(outage = 0) {
   return { ...receiver, taken, statuses };
 }
 
-it('O6: splits the batch that an outage has made too large, and keeps the size that the receiver takes', async () => {
+it('splits the batch that an outage has made too large, and keeps the size that the receiver takes', async () => {
   const receiver = await openSmallReceiver(1);
   const site = await openSite(hooked({ batch: 100 }), receiver.variables);
 
@@ -45,7 +45,7 @@ it('O6: splits the batch that an outage has made too large, and keeps the size t
   expect(await site.status()).toMatchObject({ state: 'ok', waiting: 0 });
 });
 
-it('O8: gives up only the event that is too large by itself', async () => {
+it('gives up only the event that is too large by itself', async () => {
   allowLoggedError('an event has become a dead letter');
   const receiver = await openSmallReceiver();
   const site = await openSite(hooked({ batch: 100, deadLetterAfter: 1 }), receiver.variables);
@@ -57,7 +57,7 @@ it('O8: gives up only the event that is too large by itself', async () => {
   expect(await site.status()).toMatchObject({ deadLetters: 1 });
 });
 
-it('O6: keeps a batch within batchKibibytes, and sends a larger event alone', async () => {
+it('keeps a batch within batchKibibytes, and sends a larger event alone', async () => {
   const receiver = await openReceiver();
   const site = await openSite(hooked({ batch: 100, batchKibibytes: 3 }), receiver.variables);
 
@@ -68,7 +68,7 @@ it('O6: keeps a batch within batchKibibytes, and sends a larger event alone', as
   expect(receiver.requests.map(({ body }) => Buffer.byteLength(body) <= 3_072)).toEqual([true, true, false, true]);
 });
 
-it('O6: pauses at 410, also over a restart, until an operator resumes the sink', async () => {
+it('pauses at 410, also over a restart, until an operator resumes the sink', async () => {
   const receiver = await openReceiver((response, _, count) => response.writeHead(count === 1 ? 410 : 200).end('bye'));
   const site = await openSite(hooked({ deadLetterAfter: 1 }), receiver.variables);
   await site.write('a', 'b');
@@ -85,7 +85,7 @@ it('O6: pauses at 410, also over a restart, until an operator resumes the sink',
   expect(receiver.ids()).toEqual(['a', 'a', 'b']);
 });
 
-it('O6: waits as long as Retry-After asks, and otherwise twice as long after each failure, with jitter', async () => {
+it('waits as long as Retry-After asks, and otherwise twice as long after each failure, with jitter', async () => {
   const times: number[] = [];
   const receiver = await openReceiver((response, _, count) => {
     times.push(Date.now());
@@ -102,7 +102,7 @@ it('O6: waits as long as Retry-After asks, and otherwise twice as long after eac
   expect(delays.map((delay, index) => Math.min(delay, least[index] ?? 0))).toEqual(least);
 });
 
-it('O8: finds the event for which a batch fails, and gives up only that one', async () => {
+it('finds the event for which a batch fails, and gives up only that one', async () => {
   allowLoggedError('an event has become a dead letter');
   const receiver = await openReceiver((response, { events }) =>
     response.writeHead(idsIn(events).includes('bad') ? 422 : 200).end(),
@@ -118,7 +118,7 @@ it('O8: finds the event for which a batch fails, and gives up only that one', as
   expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
 });
 
-it('O8: skips the event for which a batch fails, not the first of the batch', async () => {
+it('skips the event for which a batch fails, not the first of the batch', async () => {
   allowLoggedError('an event has become a dead letter');
   const receiver = await openReceiver((response, { events }) =>
     response.writeHead(idsIn(events).includes('bad') ? 422 : 200, { 'retry-after': '3600' }).end(),
@@ -137,7 +137,7 @@ it('O8: skips the event for which a batch fails, not the first of the batch', as
   expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
 });
 
-it('O9: tells a receiver of the events that were dropped while it was behind, and refuses a reader', async () => {
+it('tells a receiver of the events that were dropped while it was behind, and refuses a reader', async () => {
   allowLoggedError('a sink was too far behind');
   const receiver = await openReceiver();
   const site = await openSite(hooked({ keepMebibytes: 0.002 }), receiver.variables);

@@ -232,7 +232,7 @@ describe('S22: a spoke that sends', () => {
   });
 });
 
-it('S2: a new site cannot link under a name that is in use, until the other has gone', async () => {
+it('a new site cannot link under a name that is in use, until the other has gone', async () => {
   allowLoggedError('the hub refused the link');
   const logger = recordingLogger();
   const system = { logger, linkLimits: { pingMilliseconds: 100, silentPings: 10 } };

@@ -11,7 +11,7 @@ import { replicaAt, run, soon } from './watched.ts';
 
 const linkedTo = ({ tideline }: EmbeddedServer) => tideline.replica.spokes.connected.map(({ name }) => name).sort();
 
-it('S2: spokes move from a replica that drains to another, and each write counts once', async () => {
+it('spokes move from a replica that drains to another, and each write counts once', async () => {
   await using folder = await temporaryFolder();
   await using redis = await startRedis({ appendOnly: false });
   const environment = { ...secrets, SHUTDOWN_DELAY_SECONDS: '1' };

@@ -8,7 +8,7 @@ import { openHub } from '../../servers/sites.ts';
 import { healthAt, idsAt, order, quickRetries } from './shop.ts';
 import { replicaAt, soon } from './watched.ts';
 
-it('S53: a spoke after a cut, and its hub on Redis, blame their full disks until there is room', async () => {
+it('a spoke after a cut, and its hub on Redis, blame their full disks until there is room', async () => {
   allowLoggedError('the disk of DATA_DIR is full or failing');
   allowLoggedError('cut off from its site');
   await using redis = await startRedis();

@@ -29,7 +29,7 @@ afterAll(async () => {
 const connectedTo = ({ replicas }: HubSite) =>
   replicas.flatMap(({ tideline }) => tideline.replica.spokes.connected.map(({ name }) => name));
 
-it('S2: one replica of a spoke links, sends the writes of all after a cut, and hands the link over', async () => {
+it('one replica of a spoke links, sends the writes of all after a cut, and hands the link over', async () => {
   await order(hub, 'a', '7');
   await order(hub, 'b', '8');
   await using spoke = await hub.openSpoke('store-7', { redisUrl: redis.url, replicas: 2 });

@@ -1,4 +1,6 @@
-/** A spoke reaches its hub over TLS: through a forward proxy, and nginx with the configuration of docs/guide/proxies.md. */
+/**
+ * A spoke reaches its hub over TLS: through a forward proxy, and nginx with the configuration of docs/guide/proxies.md.
+ */
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -70,7 +72,7 @@ it.each<[string, () => Record<string, string>]>([
   ['status 403: check that it allows and reaches 127.0.0.1', () => ({ ...through(shop), ...hubAt(closedPort) })],
   ['cannot be reached (ECONNREFUSED): check HUB_PROXY', () => through(shop, closedPort)],
   ['handshake has timed out): check HUB_PROXY', () => through('silent@')],
-])('S2: a spoke that does not get through says "%s", and leaves no tunnel open', async (problem, given) => {
+])('a spoke that does not get through says "%s", and leaves no tunnel open', async (problem, given) => {
   const environment = { ...hubAt(tlsPort), ...given() };
   const system = { linkLimits: { handshakeMilliseconds: 300 } };
   await using spoke = await hub.openSpoke('store-7', { environment, system, isReady: false });
@@ -81,7 +83,7 @@ it.each<[string, () => Record<string, string>]>([
   await expect.poll(() => tunnels.size).toBe(0);
 });
 
-it('S2: HUB_PROXY needs a hub with TLS', async () => {
+it('HUB_PROXY needs a hub with TLS', async () => {
   await expect(hub.openSpoke('store-7', { environment: through(shop) })).rejects.toThrow('HUB_PROXY: carries only TLS');
 });
 
@@ -103,7 +105,7 @@ it('S21: a file passes the default limit of nginx in pieces', async () => {
   await expect.poll(async () => (await download(hub, '9a')) === content).toBe(true);
 });
 
-it('S2, S16, S21: `tideline serve --adopt` links through both proxies, below a path, and files cross', async () => {
+it('S21: `tideline serve --adopt` links through both proxies, below a path, and files cross', async () => {
   const [up, down] = [largeText(2 * 2 ** 20), largeText(3 * 2 ** 20)];
   await using former = await openServer(hub.environment);
   await former.ask('mutation { upsertTeam(team: { _id: "t", member: "ada" }) { team { _id } } }', {}, admin);

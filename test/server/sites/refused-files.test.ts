@@ -16,7 +16,7 @@ async function applyRefused(hub: Hub, applied: number) {
 }
 
 it.each([true, false])(
-  'S51: the file of a refused write comes when that is applied, months later (linked: %s)',
+  'the file of a refused write comes when that is applied, months later (linked: %s)',
   async (isLinked) => {
     const own = await openShops();
     await own.ask(ordering('7r', '8'), {}, admin);
@@ -37,7 +37,7 @@ it.each([true, false])(
   },
 );
 
-it('S51: an applied write gives no file of another store, whose id is all that the spokes know', async () => {
+it('an applied write gives no file of another store, whose id is all that the spokes know', async () => {
   const own = await openShops();
   const file = await order(own, '8a', 'the payroll');
   await own.ask(ordering('7taken', '8'), {}, admin);
@@ -60,7 +60,7 @@ it('S51: an applied write gives no file of another store, whose id is all that t
   expect(await download(own, '8a')).toBe('the payroll');
 });
 
-it('S51: an applied write keeps a file that the spoke had copied without fetching it', async () => {
+it('an applied write keeps a file that the spoke had copied without fetching it', async () => {
   const own = await openShops();
   const file = await order(own, '7a', 'the plan');
   await own.ask(ordering('7taken', '8'), {}, admin);
@@ -75,7 +75,7 @@ it('S51: an applied write keeps a file that the spoke had copied without fetchin
   expect([await download(own, '7taken'), countAt(own)]).toEqual(['the plan', 0]);
 });
 
-it('S51: a spoke sends a file that another store has uploaded too, once its write is applied', async () => {
+it('a spoke sends a file that another store has uploaded too, once its write is applied', async () => {
   const own = await openShops();
   await order(own, '8a', 'the logo');
   await own.ask(ordering('7taken', '8'), {}, admin);

@@ -97,7 +97,7 @@ it.each<[string, ScopeSource<typeof sources>]>([
   ['becomes read-only', { orders: { read: true } }],
   ['is not shared any more', { menu: { read: true } }],
   ['gets a narrower filter', { orders: { where: { storeId: { eq: '8' } }, write: true } }],
-])('S54: a write that waits at a spoke is kept if its collection %s', async (_, scope) => {
+])('a write that waits at a spoke is kept if its collection %s', async (_, scope) => {
   const collections = withScope({ orders: { write: true } });
   const hub = await openApplication({ collections });
   await using link = await startProxy({ port: Number(new URL(hub.url).port) });

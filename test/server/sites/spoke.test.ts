@@ -27,11 +27,11 @@ const linkedAs = async (name: string) => ({
 });
 const nowhere = () => World.present.network.openLine('unused').url;
 
-it("S2: a hub's replica has no name of a spoke's", () => {
+it("a hub's replica has no name of a spoke's", () => {
   expect(hub.tideline.replica.id).toMatch(/^web-spoke-example\.org\./);
 });
 
-describe('S13: a new spoke', () => {
+describe('a new spoke', () => {
   it('listens without its hub, serves nothing, and says why', async () => {
     const HUB_URL = nowhere();
     await using spoke = await hub.openSpoke('store-1', { isReady: false, settings: { HUB_URL } });
@@ -79,7 +79,7 @@ describe('S13: a new spoke', () => {
   );
 });
 
-describe('S2: a spoke that was linked', () => {
+describe('a spoke that was linked', () => {
   it('starts and serves without its hub', async () => {
     await order(hub, 'of-hub', '2');
     await using spoke = await hub.openSpoke('store-2');
@@ -161,7 +161,7 @@ describe('S2: a spoke that was linked', () => {
   });
 });
 
-it('S16: a site with documents in a shared collection becomes a spoke only if it adopts them', async () => {
+it('a site with documents in a shared collection becomes a spoke only if it adopts them', async () => {
   allowLoggedError('the hub shares orders, of which this site has documents of its own');
   await using spoke = await World.present.openServer(unlinked);
   const eve = await asUser('eve');

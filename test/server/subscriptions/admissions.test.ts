@@ -30,13 +30,13 @@ function open(maximum?: number) {
   };
 }
 
-it('L79: starts a few in each turn, and lets no client hold up the others', async () => {
+it('starts a few in each turn, and lets no client hold up the others', async () => {
   const { start, trace } = open();
   await start(`${'a'.repeat(15)}bcb`);
   expect(trace()).toBe('aaa aaa aaa aab bca aaa');
 });
 
-it('L79: refuses a client beyond its share, and all beyond the limit, until there is room', async () => {
+it('refuses a client beyond its share, and all beyond the limit, until there is room', async () => {
   const { admissions, start } = open(8);
   const all = [start('xxxaa'), start('a'), start('bbccdd'), start('e')];
   expect(admissions.isCrowded).toBe(true);
@@ -53,13 +53,13 @@ it('L79: refuses a client beyond its share, and all beyond the limit, until ther
   expect(admissions.isCrowded).toBe(false);
 });
 
-it('L79: starts the clients who ask the same one after another', async () => {
+it('starts the clients who ask the same one after another', async () => {
   const { start, trace } = open();
   await start('xxxabcABC');
   expect(trace()).toBe('xxx aAb BcC');
 });
 
-it('L100: starts a client whose write waits before the others, and each of its subscriptions once', async () => {
+it('starts a client whose write waits before the others, and each of its subscriptions once', async () => {
   const { admissions, start, trace } = open();
   const started = start('xxxabcdee');
   admissions.hurry('e');
@@ -68,7 +68,7 @@ it('L100: starts a client whose write waits before the others, and each of its s
   expect(trace()).toBe('xxx eea bcd');
 });
 
-it('L100: lets clients whose writes wait take turns with the others', async () => {
+it('lets clients whose writes wait take turns with the others', async () => {
   const { admissions, start, trace } = open();
   const started = start(`xxxabc${'d'.repeat(10)}e`);
   admissions.hurry('d');
@@ -77,7 +77,7 @@ it('L100: lets clients whose writes wait take turns with the others', async () =
   expect(trace().replaceAll(' ', '')).toBe('xxxddddddddaebddc');
 });
 
-it('L79: starts none while a socket arrives in every turn, and goes on in the first turn without one', async () => {
+it('starts none while a socket arrives in every turn, and goes on in the first turn without one', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxa');
   for (let turn = 0; turn < 2_000; turn += 1) {
@@ -88,7 +88,7 @@ it('L79: starts none while a socket arrives in every turn, and goes on in the fi
   expect(trace()).toBe(`xxx${' '.repeat(2_001)}a`);
 });
 
-it('L79: takes its usual share of the time if sockets never stop arriving', async () => {
+it('takes its usual share of the time if sockets never stop arriving', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxabcdef');
   for (; !trace().endsWith('f'); await new Promise(setImmediate)) arrivals.noteSocket();
@@ -96,7 +96,7 @@ it('L79: takes its usual share of the time if sockets never stop arriving', asyn
   expect(trace()).toBe(`xxx${' '.repeat(socketLimits.handshakeWaitMilliseconds)}abc${' '.repeat(20)}def`);
 });
 
-it('L100: starts none in a turn in which a request has arrived, and goes on in the first without one', async () => {
+it('starts none in a turn in which a request has arrived, and goes on in the first without one', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxabcdef');
   for (let turn = 0; turn < 5; turn += 1) {
@@ -107,7 +107,7 @@ it('L100: starts none in a turn in which a request has arrived, and goes on in t
   expect(trace()).toBe(`xxx${' '.repeat(6)}abc def`);
 });
 
-it('L100: still starts subscriptions if a request arrives in every turn', async () => {
+it('still starts subscriptions if a request arrives in every turn', async () => {
   const { arrivals, start, trace } = open();
   const started = start('xxxabcdef');
   for (; !trace().endsWith('f'); await new Promise(setImmediate)) arrivals.noteRequest();
@@ -115,7 +115,7 @@ it('L100: still starts subscriptions if a request arrives in every turn', async 
   expect(trace()).toBe(['xxx', 'abc', 'def'].join(' '.repeat(20)));
 });
 
-it('L100: starts a single subscription at once, whatever has arrived before', () => {
+it('starts a single subscription at once, whatever has arrived before', () => {
   const { arrivals, start, trace } = open();
   arrivals.noteRequest();
   void start('a');

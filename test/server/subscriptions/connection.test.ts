@@ -131,7 +131,7 @@ describe('a connection', () => {
     );
   });
 
-  it('L34: queues a limited number of events that cannot be merged, and then ends their subscription with an error', () => {
+  it('queues a limited number of events that cannot be merged, and then ends their subscription with an error', () => {
     const { counter, open } = opened();
     const reader = new TestReader({ unsentBytes: 1 });
     open(reader, { key: 'unmerged', source: counter.unmerged() });
@@ -143,7 +143,7 @@ describe('a connection', () => {
     expect(all.at(-1)).toEqual([0, counter.value, counter.value]);
   });
 
-  it('L35: is closed if more is unsent than the limit, but not if its client reads slowly', () => {
+  it('is closed if more is unsent than the limit, but not if its client reads slowly', () => {
     let now = 0;
     const { counter, open } = opened();
     const slow = new TestReader({ unsentBytes: 1, unreadMilliseconds: 1_000 }, () => now);
@@ -158,7 +158,7 @@ describe('a connection', () => {
     expect(slow.wasClosed).toBe(true);
   });
 
-  it('L35: is not closed while its client takes parts of a large event now and then, however long that lasts', () => {
+  it('is not closed while its client takes parts of a large event now and then, however long that lasts', () => {
     let now = 0;
     const { counter, open } = opened();
     const slow = new TestReader({ unsentBytes: 1, unreadMilliseconds: 1_000 }, () => now);
@@ -177,7 +177,7 @@ describe('a connection', () => {
     expect(slow.wasClosed).toBe(true);
   });
 
-  it('L35: is closed if its client takes nothing, even if there are no new events', () => {
+  it('is closed if its client takes nothing, even if there are no new events', () => {
     let now = 0;
     const slow = new TestReader({ unreadMilliseconds: 1_000 }, () => now);
     slow.unsentBytes = socketLimits.socketUnsentBytes;
@@ -190,7 +190,7 @@ describe('a connection', () => {
     expect(slow.wasClosed).toBe(true);
   });
 
-  it('L35: is closed if its client takes nothing for too long, and others do not notice', () => {
+  it('is closed if its client takes nothing for too long, and others do not notice', () => {
     let now = 0;
     const { counter, open } = opened();
     const slow = new TestReader({ unsentBytes: 1, unreadMilliseconds: 1_000 }, () => now);
@@ -211,7 +211,7 @@ describe('a connection', () => {
 it.each([
   ['merges later events on an overloaded server', true, [1, 1, 50]],
   ['sends each event on a calm server', false, Array.from({ length: 52 }, () => 1)],
-])('L89: behind a slow execution, a connection %s', async (_, isOverloaded, merged) => {
+])('behind a slow execution, a connection %s', async (_, isOverloaded, merged) => {
   const { counter, subscriptions, open } = opened();
   vi.spyOn(subscriptions, 'isOverloaded', 'get').mockReturnValue(isOverloaded);
   let now = 0;

@@ -12,7 +12,7 @@ const board = 'subscription { posts { nodes { _id } } }';
 const write = (id: string) =>
   `mutation { upsert(collection: "posts", document: { _id: "${id}", club: "chess" }) { __typename } }`;
 
-it('L79: takes writes while subscriptions wait, and tells further clients to come back', async () => {
+it('takes writes while subscriptions wait, and tells further clients to come back', async () => {
   const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 1 });
   let now = 0;
   await using server = await openServer(clubSite, { turns, elapsed: () => now, waitingBytes: 4 * waitingBytesOf(0) });
@@ -52,7 +52,7 @@ it('L79: takes writes while subscriptions wait, and tells further clients to com
   expect(inspected.data).toEqual({ replica: { inspection: { slowOperations: [] } } });
 });
 
-it('L100: a write on a socket waits for the subscriptions of that socket, but not for those of a crowd', async () => {
+it('a write on a socket waits for the subscriptions of that socket, but not for those of a crowd', async () => {
   const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 1 });
   let now = 0;
   await using server = await openServer(clubSite, { turns, elapsed: () => now });
@@ -90,7 +90,7 @@ it('L100: a write on a socket waits for the subscriptions of that socket, but no
   for (const member of [bob, cy]) expect((await member.next('waits')).data.posts.nodes).toEqual([{ _id: 'first' }]);
 });
 
-it('L80: refuses subscriptions before its heap is full, keeps taking writes, and recovers', {
+it('refuses subscriptions before its heap is full, keeps taking writes, and recovers', {
   timeout: 200_000,
 }, async () => {
   await using server = await startServer({ ...clubSite, NODE_OPTIONS: '--max-old-space-size=200' });
@@ -126,7 +126,7 @@ it('L80: refuses subscriptions before its heap is full, keeps taking writes, and
   expect((await ann.next('again')).errors).toBeUndefined();
 });
 
-it('L80: survives large subscriptions that start together, and serves or refuses each', {
+it('survives large subscriptions that start together, and serves or refuses each', {
   timeout: 200_000,
 }, async () => {
   await using server = await startServer({ ...clubSite, NODE_OPTIONS: '--max-old-space-size=192' });

@@ -9,7 +9,7 @@ import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { listenServer, openServer } from '../../servers/tideline.ts';
 import { as, clubSite, foundClub } from '../compression/club.ts';
 
-it('L79: a stock client gets its subscription once the replica is ready', async () => {
+it('a stock client gets its subscription once the replica is ready', async () => {
   await using redis = await startRedisWithLog();
   await using peer = await openServer({ ...clubSite, REDIS_URL: redis.url, REPLICA_ID: 'peer' });
   await foundClub(peer, 'ann');

@@ -5,7 +5,7 @@ import { opened, received } from './counter.ts';
 import { TestReader } from './test-reader.ts';
 
 describe('equal subscriptions', () => {
-  it('L30: share one source, and one execution and serialisation of each event', () => {
+  it('share one source, and one execution and serialisation of each event', () => {
     const { counter, open } = opened();
     const readers = Array.from({ length: 100 }, () => new TestReader());
     for (const reader of readers) open(reader);
@@ -24,7 +24,7 @@ describe('equal subscriptions', () => {
       ]);
   });
 
-  it('L30: share errors', () => {
+  it('share errors', () => {
     const { counter, open } = opened();
     let failures = 0;
     const execute = () => {
@@ -38,7 +38,7 @@ describe('equal subscriptions', () => {
     for (const reader of readers) expect(received(reader)).toEqual([[{ message: 'broken' }], [{ message: 'broken' }]]);
   });
 
-  it('L30: share their first event only if they begin at the same version and with the same token', () => {
+  it('share their first event only if they begin at the same version and with the same token', () => {
     const { counter, open } = opened();
     const begin = (after?: string) => {
       const reader = new TestReader();
@@ -54,7 +54,7 @@ describe('equal subscriptions', () => {
     expect(begin()).toEqual([[0, 6, 1]]);
   });
 
-  it('L30: keep a first event for longer than a turn only if there are other subscribers', async () => {
+  it('keep a first event for longer than a turn only if there are other subscribers', async () => {
     const { counter, open } = opened();
     for (const executed of [1, 2, 2, 2]) {
       open(new TestReader());
@@ -63,14 +63,14 @@ describe('equal subscriptions', () => {
     }
   });
 
-  it('L30: do not share anything with different ones', () => {
+  it('do not share anything with different ones', () => {
     const { counter, open, subscriptions } = opened();
     for (const key of ['one', 'two', 'two']) open(new TestReader(), { key });
     expect(subscriptions.size).toEqual({ subscriptions: 3, topics: 2 });
     expect(counter.opened).toBe(2);
   });
 
-  it('L31: a late subscriber gets a first event of its own, and then all others', () => {
+  it('a late subscriber gets a first event of its own, and then all others', () => {
     const { counter, open } = opened();
     const [early, late] = [new TestReader(), new TestReader()];
     open(early);
@@ -88,7 +88,7 @@ describe('equal subscriptions', () => {
     ]);
   });
 
-  it('L14: release their source once, when the last of them leaves, even if it leaves twice', async () => {
+  it('release their source once, when the last of them leaves, even if it leaves twice', async () => {
     const { counter, open, subscriptions, changes } = opened();
     const [one, other] = [open(new TestReader()), open(new TestReader())];
     await one.return();
@@ -100,7 +100,7 @@ describe('equal subscriptions', () => {
     expect(changes).toEqual([1, 1, -1, -1]);
   });
 
-  it('L14: get no events after they have left, even if some were waiting', async () => {
+  it('get no events after they have left, even if some were waiting', async () => {
     const { counter, open } = opened();
     const reader = new TestReader({ unsentBytes: 1 });
     const subscription = open(reader);
@@ -111,7 +111,7 @@ describe('equal subscriptions', () => {
     expect(received(reader)).toEqual([]);
   });
 
-  it('L14: end with their source, after all events that are due', () => {
+  it('end with their source, after all events that are due', () => {
     const { counter, open, subscriptions } = opened();
     const [quick, slow] = [new TestReader(), new TestReader({ unsentBytes: 1 })];
     for (const reader of [quick, slow]) open(reader);
@@ -131,7 +131,7 @@ describe('equal subscriptions', () => {
     expect(subscriptions.size.subscriptions).toBe(0);
   });
 
-  it('L41: are refused beyond the maximum number, or with queries that are too long', () => {
+  it('are refused beyond the maximum number, or with queries that are too long', () => {
     const { open, subscriptions } = opened(2);
     const { connection } = new TestReader();
     subscriptions.check(3, connection);
@@ -146,7 +146,7 @@ describe('equal subscriptions', () => {
     );
   });
 
-  it('L41: are refused to a client that has reached its share', () => {
+  it('are refused to a client that has reached its share', () => {
     const { open, subscriptions } = opened(8);
     const readerOf = (client: string) => {
       const reader = new TestReader();

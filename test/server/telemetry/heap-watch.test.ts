@@ -27,7 +27,7 @@ function openHeap() {
   };
 }
 
-describe('L80: the room for subscriptions', () => {
+describe('the room for subscriptions', () => {
   it.each([0, 200, 399, 400])('returns when a crowd leaves, of which %i left before a collection ended', (early) => {
     const heap = openHeap();
     heap.subscribe(400);

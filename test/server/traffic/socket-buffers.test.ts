@@ -26,7 +26,7 @@ function opened(maximumBytes: number, count: number) {
   return { buffers, streams, cutOff: () => streams.map(({ wasCutOff }) => wasCutOff) };
 }
 
-describe('L43: the unsent bytes of all connections', () => {
+describe('the unsent bytes of all connections', () => {
   it('are reduced by cutting off the most expensive connections, until there is room', () => {
     const { buffers, streams, cutOff } = opened(800, 4);
     for (const [index, bytes] of [100, 300, 200, 150].entries()) streams[index]?.write(bytes);

@@ -50,7 +50,7 @@ afterEach(async () => {
 });
 
 describe('a watched query', () => {
-  it('L72, L82: is not executed for documents and fields that its reader cannot see', async () => {
+  it('is not executed for documents and fields that its reader cannot see', async () => {
     const reader = await watch('{ load tasksAggregate { groups { count } } collections { documentCount } }');
     await reader.next();
 
@@ -63,7 +63,7 @@ describe('a watched query', () => {
     expect([await patchOf(reader), load.calls]).toEqual([loadIs(2), 2]);
   });
 
-  it('L75, L84: takes all writes during an execution into one more, for all its readers', async () => {
+  it('takes all writes during an execution into one more, for all its readers', async () => {
     const readers = [await watch('{ load }'), await watch('{ load }')];
     const held = heldExecution();
     load.calls = 0;
@@ -80,7 +80,7 @@ describe('a watched query', () => {
     expect(load.calls).toBe(2);
   });
 
-  it('L83: gives a new reader nothing from an execution that began before the access was lost', async () => {
+  it('gives a new reader nothing from an execution that began before the access was lost', async () => {
     const held = heldExecution();
     const early = watch('{ load }');
     const goOn = await held;
@@ -94,7 +94,7 @@ describe('a watched query', () => {
     expect(await patchOf(await early)).toEqual(loadIs(0));
   });
 
-  it('L75: notices a write during its first execution', async () => {
+  it('notices a write during its first execution', async () => {
     const held = heldExecution();
     const watching = watch('{ load }');
     const goOn = await held;
@@ -170,7 +170,7 @@ describe('a watched query', () => {
     await expect(reader.next()).rejects.toMatchObject({ extensions: { code: 'PAYLOAD_TOO_LARGE' } });
   });
 
-  it('L14: keeps nothing of a reader who leaves during the first execution', async () => {
+  it('keeps nothing of a reader who leaves during the first execution', async () => {
     const [held, reader] = [heldExecution(), new TestReader()];
     const watching = watch('{ load }', reader);
 
@@ -181,7 +181,7 @@ describe('a watched query', () => {
     expect([reader.unread, api.replica.counters.liveReaders]).toEqual([[], 0]);
   });
 
-  it('L14: keeps nothing of a reader who leaves during a later execution', async () => {
+  it('keeps nothing of a reader who leaves during a later execution', async () => {
     const reader = await watch('{ load collections { name } }');
     await reader.next();
     const held = heldExecution();

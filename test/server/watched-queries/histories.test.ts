@@ -56,7 +56,7 @@ const few = { minLength: 1, maxLength: 2 };
 const transactions = fc.uniqueArray(writes, { ...few, selector: ([, id]) => id });
 const bursts = fc.array(fc.record({ isAtA: fc.boolean(), transaction: transactions }), few);
 
-it('L82, L83, L85: patched results equal fresh queries after random writes and changes of membership', async () => {
+it('patched results equal fresh queries after random writes and changes of membership', async () => {
   await using redis = await startRedisWithLog();
   await using a = await openServer({ ...settings, REDIS_URL: redis.url, REPLICA_ID: 'a' });
   await using b = await openServer({ ...settings, REDIS_URL: redis.url, REPLICA_ID: 'b' });

@@ -11,7 +11,7 @@ import { connect, garden, settings, soon, task, type Write, write } from './watc
 const keys = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 
 describe('a query with extensions.live', () => {
-  it('L83: gets its result, and then patches with tokens', async () => {
+  it('gets its result, and then patches with tokens', async () => {
     await using server = await openServer(settings);
     await using ann = await connect(server, 'ann');
     await write(server, garden, task('1', { title: 'dig' }));
@@ -64,7 +64,7 @@ describe('a query with extensions.live', () => {
     expect(at(results, '0.errors.0.extensions.code')).toBe('OPERATION_TOO_COSTLY');
   });
 
-  it('L84: waits while the watches of its client have no time left, whose requests go on', async () => {
+  it('waits while the watches of its client have no time left, whose requests go on', async () => {
     const pause = vi.spyOn(ClientTime.prototype, 'pause');
     const { charge } = ClientTime.prototype;
     const debts = [rateLimits.clientReserveMilliseconds + 2 * rateLimits.clientDebtMilliseconds];
@@ -96,7 +96,7 @@ describe('a query with extensions.live', () => {
     expect(at(explained.messages, '0.extensions.explain.0.collection')).toBe('tasks');
   });
 
-  it('S18: shows whole transactions at a spoke, and waits for a token of the hub', async () => {
+  it('shows whole transactions at a spoke, and waits for a token of the hub', async () => {
     using _ = lowered({ refreshDocuments: 3 });
     await using hub = await openHub({ environment: keys });
     await using spoke = await hub.openSpoke('store-7');

@@ -27,32 +27,32 @@ function answersTo(arrivals: string, turnMilliseconds = 1): string[] {
   return turns;
 }
 
-it('L79: answers a single socket in the next turn', () => {
+it('answers a single socket in the next turn', () => {
   expect(answersTo('a..b.')).toEqual(['', 'a', '', '', 'b']);
 });
 
-it('L79: answers none while sockets arrive, and then a few in each turn', () => {
+it('answers none while sockets arrive, and then a few in each turn', () => {
   expect(answersTo('abcdef..')).toEqual(['', '', '', '', '', '', 'abcd', 'ef']);
 });
 
-it('L79: keeps up with sockets that arrive in most turns', () => {
+it('keeps up with sockets that arrive in most turns', () => {
   expect(answersTo('abc.def.').join(' ')).toBe('   abc    def');
 });
 
-it('L79: answers after a while, even if sockets never stop arriving', () => {
+it('answers after a while, even if sockets never stop arriving', () => {
   const turns = answersTo(`${'a'.repeat(socketLimits.handshakeWaitMilliseconds + 3)}${'.'.repeat(3_000)}`);
   expect(turns.indexOf('aaaa')).toBe(socketLimits.handshakeWaitMilliseconds);
 });
 
-it('L89: answers more in each turn if the turns are long', () => {
+it('answers more in each turn if the turns are long', () => {
   expect(answersTo('abcdefgh..', 30).slice(-2)).toEqual(['abcdef', 'gh']);
 });
 
-it('L100: answers none in a turn in which a request has arrived', () => {
+it('answers none in a turn in which a request has arrived', () => {
   expect(answersTo('abcdef!!.!.').slice(6)).toEqual(['', '', 'abcd', '', 'ef']);
 });
 
-it('L100: still answers if a request arrives in every turn', () => {
+it('still answers if a request arrives in every turn', () => {
   const turns = answersTo(`abcdef${'!'.repeat(40)}`);
   expect([turns.indexOf('abcd'), turns.indexOf('ef')]).toEqual([20, 40]);
 });

@@ -49,7 +49,7 @@ const messages = (client: WebSocket, count: number) =>
   });
 
 describe('frames of shared events', () => {
-  it('L30: can be read by any client, whatever their size and id, between the frames of ws', async () => {
+  it('can be read by any client, whatever their size and id, between the frames of ws', async () => {
     const { outlet, socket, client } = await opened();
     const texts = [0, 1, 40, 60, 61, 62, 63, 64, 65, 100, 4_000, 5_000, 65_400, 65_500, 65_600, 300_000].map(
       (length) => 'é'.repeat(length % 2) + 'x'.repeat(length),
@@ -78,7 +78,7 @@ describe('frames of shared events', () => {
     expect(await closed).toBe(1001);
   });
 
-  it('L35: that the client does not read end with a close frame that says so, after all earlier frames', async () => {
+  it('that the client does not read end with a close frame that says so, after all earlier frames', async () => {
     let now = 0;
     const { outlet, connection, client } = await opened({ unreadMilliseconds: 1_000 }, () => now);
     client.pause();
@@ -101,7 +101,7 @@ describe('frames of shared events', () => {
   });
 });
 
-describe('E12: postponed answers', () => {
+describe('postponed answers', () => {
   const answer = (id: string) => JSON.stringify({ id, type: 'complete' });
   const ids = async (client: WebSocket, count: number) =>
     (await messages(client, count)).map((message) => Object(message)[1].id);

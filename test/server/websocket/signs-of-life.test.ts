@@ -18,7 +18,7 @@ function seen() {
   return { line, look };
 }
 
-describe('L44: the client of a WebSocket', () => {
+describe('the client of a WebSocket', () => {
   it('that answers is pinged again each time', () => {
     const { line, look } = seen();
     for (let times = 0; times < 10; times += 1) {

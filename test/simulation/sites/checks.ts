@@ -56,7 +56,7 @@ export class HubStates {
     }
   }
 
-  /** S9. Throws unless the documents without unconfirmed writes are those of the hub at the spoke's cursor. */
+  /** Throws unless the documents without unconfirmed writes are those of the hub at the spoke's cursor. */
   checkSpoke(prefix: Prefix): void {
     const { hub } = prefix;
     const [theirs, scope] = [hub.cursor && this.#byHead.get(nameOf(hub.cursor)), hub.settings.cursor?.[3]];

@@ -1,4 +1,4 @@
-/** What a comparison sends. docs/internals/linked-sites.md has the rules. */
+/** What a comparison sends. */
 import { expect, it } from 'vitest';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { upserting } from '../site.ts';

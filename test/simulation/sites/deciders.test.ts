@@ -166,23 +166,20 @@ function doubled(orders: Iterable<Record<string, unknown>>, ...key: readonly str
 
 const seeds = Array.from({ length: scaled(2) }, (_, index) => 1_000 * firstSeed + index);
 
-it.for(seeds)(
-  'S40, S41, S42, S43, S44, S45: no answered sale is undone, and no value doubled: seed %i',
-  async (seed) => {
-    const company = new Company(seed);
-    const { network, hub, answered, removed } = company;
-    for (const name of spokes) await company.open(name);
+it.for(seeds)('S42: no answered sale is undone, and no value doubled: seed %i', async (seed) => {
+  const company = new Company(seed);
+  const { network, hub, answered, removed } = company;
+  for (const name of spokes) await company.open(name);
 
-    for (let step = 1; step < 300; step += 1) await (step % 100 === 0 ? company.wipe() : company.step());
-    await company.rest(deciderLimits.requestMilliseconds + 10_000);
+  for (let step = 1; step < 300; step += 1) await (step % 100 === 0 ? company.wipe() : company.step());
+  await company.rest(deciderLimits.requestMilliseconds + 10_000);
 
-    const orders = at(hub, 'orders');
-    expect(network.bugs).toEqual([]);
-    expect(answered.size).toBeGreaterThan(50);
-    expect(orders).toMatchObject(Object.fromEntries([...answered].filter(([id]) => !removed.has(id))));
-    expect(doubled(answered.values(), 'store', 'receipt')).toEqual([]);
-    for (const key of [['store', 'receipt'], ['store', 'code'], ['voucher']])
-      expect(doubled(Object.values(orders), ...key)).toEqual([]);
-    for (const left of ['__refusedWrites', requestsCollection, answersCollection]) expect(at(hub, left)).toEqual({});
-  },
-);
+  const orders = at(hub, 'orders');
+  expect(network.bugs).toEqual([]);
+  expect(answered.size).toBeGreaterThan(50);
+  expect(orders).toMatchObject(Object.fromEntries([...answered].filter(([id]) => !removed.has(id))));
+  expect(doubled(answered.values(), 'store', 'receipt')).toEqual([]);
+  for (const key of [['store', 'receipt'], ['store', 'code'], ['voucher']])
+    expect(doubled(Object.values(orders), ...key)).toEqual([]);
+  for (const left of ['__refusedWrites', requestsCollection, answersCollection]) expect(at(hub, left)).toEqual({});
+});

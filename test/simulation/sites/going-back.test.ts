@@ -1,4 +1,4 @@
-/** Linked sites whose logs go back, one scenario per test. docs/internals/linked-sites.md has the rules. */
+/** Linked sites whose logs go back, one scenario per test. */
 import { describe, expect, it } from 'vitest';
 import { logLimits } from '../../../common/limits/log.ts';
 import { emptyServer } from '../server.ts';
@@ -7,7 +7,7 @@ import { lowered } from './limits.ts';
 import { at, incrementing, removing, shops, shown } from './shops.ts';
 
 describe('a spoke', () => {
-  it('S14: that was wiped is filled again', async () => {
+  it('that was wiped is filled again', async () => {
     const { hub, east, write, settle } = await shops(8);
     await write(east, upserting('orders', { _id: 'o', store: 'east' }), incrementing('orders', 'o', 1));
     await settle();
@@ -20,7 +20,7 @@ describe('a spoke', () => {
     for (const site of [hub, east]) expect(at(site, 'orders')).toEqual({ o: { store: 'east', n: 3 } });
   });
 
-  it('S5: does not bring back what the hub has removed, if its log takes a confirmed write again', async () => {
+  it('does not bring back what the hub has removed, if its log takes a confirmed write again', async () => {
     const { network, hub, east, write, settle } = await shops(41);
     const [writer, healer] = east.nodes;
     healer.link.isUp = false;
@@ -40,7 +40,7 @@ describe('a spoke', () => {
     for (const node of east.nodes) expect(shown(node, 'stock')).toEqual({ rum: {} });
   });
 
-  it('S14: begins no refresh while it hears a replica that has what its log lost', async () => {
+  it('begins no refresh while it hears a replica that has what its log lost', async () => {
     const { network, east, write, settle } = await shops(42);
     const [ahead, behind] = east.nodes;
     const saved = east.server.save();
@@ -66,7 +66,7 @@ describe('a spoke', () => {
 });
 
 describe('a hub that was restored', () => {
-  it("S4, S15: gets the spokes' writes back, and they keep its lost ones until the loss is accepted", async () => {
+  it("S15: gets the spokes' writes back, and they keep its lost ones until the loss is accepted", async () => {
     const { network, hub, east, all, write, settle } = await shops(9);
     const saved = hub.server.save();
     await write(east, upserting('stock', { _id: 'kept' }));

@@ -1,4 +1,4 @@
-/** A hub that went back uses positions again. docs/internals/linked-sites.md, S19. */
+/** A hub that went back uses positions again (S19). */
 import { describe, expect, it } from 'vitest';
 import { operationLimits } from '../../../common/limits/operations.ts';
 import { decodeToken } from '../../../replica/names/causality-token.ts';

@@ -1,4 +1,4 @@
-/** Writes of a spoke to documents that the hub has changed meanwhile. docs/internals/linked-sites.md has the rules. */
+/** Writes of a spoke to documents that the hub has changed meanwhile. */
 import { describe, expect, it } from 'vitest';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { upserting } from '../site.ts';
@@ -24,7 +24,7 @@ describe('a sale at a spoke', () => {
   it.for([
     { what: 'removed', change: removing('orders', 'o'), left: { n: 2 } },
     { what: 'moved', change: upserting('orders', { _id: 'o', store: 'west' }), left: { store: 'west', n: 2 } },
-  ])('S7, S33: stays if the hub has $what its order, and restarted', async ({ change, left }) => {
+  ])('S7: stays if the hub has $what its order, and restarted', async ({ change, left }) => {
     const { hub, east, write, link, sell } = await apart(51);
     await write(hub, change);
     for (const node of hub.nodes) node.restart({ losesDisk: true });
@@ -37,7 +37,7 @@ describe('a sale at a spoke', () => {
     for (const site of [hub, east]) expect(at(site, 'stock')).toEqual({ tea: { n: -2 } });
   });
 
-  it('S33: stays if another spoke with the same scope has moved its order', async () => {
+  it('stays if another spoke with the same scope has moved its order', async () => {
     const { hub, west, write, settle, link, sell } = await apart(52);
     west.line.scope = scopeOf('east');
     west.line.hangUp();
@@ -66,7 +66,7 @@ describe('a sale at a spoke', () => {
 });
 
 describe('a hub', () => {
-  it('S34: lets no user take over an order that has left, by creating its id and editing that', async () => {
+  it('lets no user take over an order that has left, by creating its id and editing that', async () => {
     const { hub, east, write, link, sell } = await apart(54);
     await write(hub, upserting('orders', { _id: 'o', store: 'west' }));
     await link();
@@ -87,7 +87,7 @@ describe('a hub', () => {
     expect(at(hub, 'orders')).toEqual({ o: { store: 'west', n: 1 } });
   });
 
-  it('S33: refuses an edit of an order that has left the scope of another spoke only', async () => {
+  it('refuses an edit of an order that has left the scope of another spoke only', async () => {
     const { network, hub, write } = await apart(55);
     await write(hub, upserting('orders', { _id: 'o', store: 'west' }));
 
@@ -114,7 +114,7 @@ describe('a collection that a linked spoke had before the hub shared it', () => 
     return all;
   }
 
-  it('S36: waits for its adoption alone, while the others go on', async () => {
+  it('waits for its adoption alone, while the others go on', async () => {
     const { hub, east, settle } = await sharedLater(56);
     expect([at(hub, 'stock'), at(east, 'menu')]).toEqual([{ tea: { n: -1 } }, { rum: {} }]);
     expect([Object.keys(at(east, 'tips')), east.line.bridge?.problem]).toEqual([
@@ -129,7 +129,7 @@ describe('a collection that a linked spoke had before the hub shared it', () => 
     for (const site of [hub, east]) expect(Object.keys(at(site, 'tips')).sort()).toEqual(['own', 'theirs']);
   });
 
-  it('S36: is shared as soon as its own documents are gone', async () => {
+  it('is shared as soon as its own documents are gone', async () => {
     const { network, east, write } = await sharedLater(57);
 
     await write(east, removing('tips', 'own'));

@@ -1,4 +1,4 @@
-/** What the readers of a spoke learn of refreshes. docs/internals/linked-sites.md, S17 and S30. */
+/** What the readers of a spoke learn of refreshes. */
 import { expect, it } from 'vitest';
 import type { LiveEvent, Replica } from '../../../replica/replica.ts';
 import { upserting } from '../site.ts';
@@ -14,7 +14,7 @@ function told(replica: Replica, after?: string): unknown[] {
   return all;
 }
 
-it('S30: a reader gets the same changes live and afterwards', async () => {
+it('a reader gets the same changes live and afterwards', async () => {
   const { network, hub, east, write } = await shops(1);
   const node = east.nodes[1];
   const live = told(node.replica);
@@ -42,7 +42,7 @@ it('S30: a reader gets the same changes live and afterwards', async () => {
   expect(afterwards).toEqual(live);
 });
 
-it('S17: a document that leaves is evicted, also for a reader who is told later, until it is removed', async () => {
+it('a document that leaves is evicted, also for a reader who is told later, until it is removed', async () => {
   const { hub, east, write, settle } = await shops(2);
   const move = async (store: string) => {
     await write(hub, upserting('orders', { _id: 'o', store }));
@@ -67,7 +67,7 @@ it('S17: a document that leaves is evicted, also for a reader who is told later,
   expect([reasons, merged()]).toEqual([['EVICTED', 'REMOVED'], ['REMOVED']]);
 });
 
-it('S30: the write of a spoke without sinks brings its subject to the hub', async () => {
+it('the write of a spoke without sinks brings its subject to the hub', async () => {
   const { network, hub, east, write, settle } = await shops(3);
   await write(hub, upserting('orders', { _id: 'o', store: 'west' }));
   const { replica } = east.nodes[0];

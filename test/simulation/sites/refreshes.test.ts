@@ -1,4 +1,4 @@
-/** What goes down to a spoke, one scenario per test. docs/internals/linked-sites.md has the rules. */
+/** What goes down to a spoke, one scenario per test. */
 import { describe, expect, it } from 'vitest';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Message } from '../../../replica/sites/messages.ts';
@@ -29,7 +29,7 @@ function statesOver(line: Line): readonly string[] {
 }
 
 describe('a refresh', () => {
-  it('S9: shows a transaction of the hub as a whole, in however many pages it comes', async () => {
+  it('shows a transaction of the hub as a whole, in however many pages it comes', async () => {
     using _ = lowered({ pageDocuments: 2 });
     const { network, hub, east, write, settle } = await shops(21);
     const counts = valuesOf(network, () => Object.keys(at(east, 'stock')).length);
@@ -40,7 +40,7 @@ describe('a refresh', () => {
     expect(counts).toEqual([0, 9]);
   });
 
-  it('S9: has all that the log of the hub had when the spoke connected, even at a replica that lags', async () => {
+  it('has all that the log of the hub had when the spoke connected, even at a replica that lags', async () => {
     const { network, hub, write } = await shops(22, { isLinked: false });
     const [ahead, behind] = hub.nodes;
     behind.link.conditions.lostMessages = 1;
@@ -137,7 +137,7 @@ describe('a refresh', () => {
     expect(values).toEqual([undefined, 1, 11]);
   });
 
-  it('S2, S12: of a second, slower bridge never takes the spoke back', async () => {
+  it('S12: of a second, slower bridge never takes the spoke back', async () => {
     const { network, hub, east, write, settle } = await shops(28);
     await write(hub, upserting('stock', { _id: 'tea', n: 0 }));
     const second = new Line(network, hub, east, east.store, east.line.scope);
@@ -155,7 +155,7 @@ describe('a refresh', () => {
     expect([values.at(-1), values]).toEqual([40, values.toSorted((a, b) => a - b)]);
   });
 
-  it('S13: that is large goes on where a lost connection has left it', async () => {
+  it('that is large goes on where a lost connection has left it', async () => {
     using _ = lowered({ pageDocuments: 5, refreshDocuments: 10, unreadMessages: 1 });
     const { network, hub, east, write, settle } = await shops(29);
     east.line.cut();
@@ -174,7 +174,7 @@ describe('a refresh', () => {
     expect(sent.length).toBe(21);
   });
 
-  it('S13: that is large is put in place by any replica without the hub, once all of it is there', async () => {
+  it('that is large is put in place by any replica without the hub, once all of it is there', async () => {
     using _ = lowered({ refreshDocuments: 5 });
     const { network, hub, east, write } = await shops(7);
     const [first, { replica }] = east.nodes;
@@ -192,7 +192,7 @@ describe('a refresh', () => {
 });
 
 describe('the backlog', () => {
-  it('S4: refuses further writes to the scope once it is full, and takes them again after a refresh', async () => {
+  it('refuses further writes to the scope once it is full, and takes them again after a refresh', async () => {
     using _ = lowered({ backlogTransactions: 2 });
     const { network, east, write, settle } = await shops(31);
     east.line.cut();
@@ -209,7 +209,7 @@ describe('the backlog', () => {
     expect(Object.keys(at(east, 'stock'))).toEqual(['d0', 'd1', 'tea']);
   });
 
-  it('S4: keeps a record for a week after its confirmation', async () => {
+  it('keeps a record for a week after its confirmation', async () => {
     const { hub, east, write, settle } = await shops(32);
     await write(east, upserting('stock', { _id: 'tea' }));
     const recordsAfter = async (days: number) => {
@@ -222,7 +222,7 @@ describe('the backlog', () => {
 
     expect([await recordsAfter(0), await recordsAfter(6), await recordsAfter(2)]).toEqual([1, 1, 0]);
 
-    // S52. The confirmation is noted while the clock is a year ahead.
+    // The confirmation is noted while the clock is a year ahead.
     await write(east, upserting('stock', { _id: 'rum' }));
     expect([await recordsAfter(365), await recordsAfter(-365), await recordsAfter(8)]).toEqual([1, 1, 0]);
   });

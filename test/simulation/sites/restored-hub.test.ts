@@ -1,4 +1,4 @@
-/** What spokes keep from a hub that was restored, and give back to it. docs/internals/linked-sites.md has the rules. */
+/** What spokes keep from a hub that was restored, and give back to it. */
 
 import { describe, expect, it } from 'vitest';
 import { logLimits } from '../../../common/limits/log.ts';
@@ -51,7 +51,7 @@ describe('a spoke of a restored hub', () => {
     expect(at(east, 'menu')).toEqual(at(hub, 'menu'));
   });
 
-  it('S13, S37: stays paused for what an earlier connection has stored, and sends its writes meanwhile', async () => {
+  it('S37: stays paused for what an earlier connection has stored, and sends its writes meanwhile', async () => {
     using _ = lowered({ pageDocuments: 2, refreshDocuments: 2 });
     const all = await losing(62, removing('menu', 'tea'));
     const { network, hub, east, write } = all;
@@ -67,7 +67,7 @@ describe('a spoke of a restored hub', () => {
     expect(at(east, 'menu')).toEqual({});
   });
 
-  it('S38: has the hub remove nothing that may only have left its scope', async () => {
+  it('has the hub remove nothing that may only have left its scope', async () => {
     const all = await losing(63, upserting('orders', { _id: 'o', store: 'archive' }), removing('menu', 'tea'));
 
     await recall(all, 'east');
@@ -77,7 +77,7 @@ describe('a spoke of a restored hub', () => {
     expect([at(all.hub, 'menu'), at(all.hub, 'orders')]).toEqual([{}, { o: { store: 'east' } }]);
   });
 
-  it('S38: returns a lost value as concurrent with what the hub has written since', async () => {
+  it('returns a lost value as concurrent with what the hub has written since', async () => {
     const all = await losing(64, upserting('menu', { _id: 'tea', cents: 1, size: 1 }), incrementing('menu', 'tea', 5));
     await all.write(all.hub, upserting('menu', { _id: 'tea', cents: 2 }), incrementing('menu', 'tea', 10));
 
@@ -89,7 +89,7 @@ describe('a spoke of a restored hub', () => {
       expect(at(site, 'menu').tea).toMatchObject({ cents: 2, conflicts: [1], size: 1, n: 15 });
   });
 
-  it('M27, S38: keeps the increments that it had made with an idempotency key', async () => {
+  it('keeps the increments that it had made with an idempotency key', async () => {
     const all = await shops(66);
     const { network, hub, east, write, settle } = all;
     await write(east, upserting('stock', { _id: 'tea' }));
@@ -156,7 +156,7 @@ describe('a spoke of a restored hub', () => {
     ]);
   });
 
-  it('S7, S33: keeps its sales on a lost order, although they upsert nothing but its id', async () => {
+  it('S7: keeps its sales on a lost order, although they upsert nothing but its id', async () => {
     const all = await losing(70, upserting('orders', { _id: 'lost', store: 'east' }));
     const { hub, east, write, settle } = all;
     const touch = upserting('orders', { _id: 'lost' });
@@ -173,7 +173,7 @@ describe('a spoke of a restored hub', () => {
     expect(everything(east)).toEqual(everything(hub));
   });
 
-  it('S37, S38: pauses for the lost removal of what is now a remnant, and returns that removal', async () => {
+  it('S37: pauses for the lost removal of what is now a remnant, and returns that removal', async () => {
     const all = await shops(72);
     const { hub, east, west, write, settle } = all;
     await write(hub, upserting('stock', { _id: 'tea' }));
@@ -194,7 +194,7 @@ describe('a spoke of a restored hub', () => {
     expect(hub.server.oracle.prefix?.state('stock', 'tea')).toSatisfy(isRemnant);
   });
 
-  it('S7, S33: keeps its sale on a lost order that another spoke has edited too, but cannot claim that remnant', async () => {
+  it('S7: keeps its sale on a lost order that another spoke has edited too, but cannot claim that remnant', async () => {
     const { network, hub, east, west, write, settle } = await shops(73);
     west.line.scope = scopeOf('east');
     west.line.hangUp();
@@ -215,7 +215,7 @@ describe('a spoke of a restored hub', () => {
     expect([at(hub, 'orders'), Object.keys(at(hub, '__refusedWrites')).length]).toEqual([{ lost: { n: 11 } }, 1]);
   });
 
-  it('S38: returns its own writes that are older than its backlog', async () => {
+  it('returns its own writes that are older than its backlog', async () => {
     using _ = lowered({ confirmedMilliseconds: 1_000 });
     const all = await shops(65);
     const { hub, east, west, write, settle } = all;
@@ -242,7 +242,7 @@ const pinned = [2_011, 2_056, 2_190];
 const pinnedWithKeys = [11_131, 40_385];
 
 it.for([...pinned, ...pinnedWithKeys, ...Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index)])(
-  'S37, S38: spokes lose nothing to a restored hub, which gets each write back from them once: seed %i',
+  'S37: spokes lose nothing to a restored hub, which gets each write back from them once: seed %i',
   async (seed) => {
     const all = await shops(seed);
     const { network, hub, east, west, settle } = all;

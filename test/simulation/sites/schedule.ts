@@ -1,4 +1,6 @@
-/** A hub and two spokes under random writes and faults. A run depends on its seed alone, and throws if a check fails. */
+/**
+ * A hub and two spokes under random writes and faults. A run depends on its seed alone, and throws if a check fails.
+ */
 import assert from 'node:assert/strict';
 import { documentExists, valueAt } from '../../../replica/crdt/document.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
@@ -11,8 +13,8 @@ import { type Shops, scopeOf, shops, shown } from './shops.ts';
 import { noteOf, type Write, Writes } from './writes.ts';
 
 /**
- * All have cuts, slow links, trimming, changing scopes, keys, wrong clocks and two bridges. Besides, replicas restart and lose their
- * disks, or logs are rolled back and healed, or whole sites go back to a backup.
+ * All have cuts, slow links, trimming, changing scopes, keys, wrong clocks and two bridges. Besides, replicas restart
+ * and lose their disks, or logs are rolled back and healed, or whole sites go back to a backup.
  */
 const kinds = ['restarts', 'healing', 'restores'] as const;
 export const kindOf = (seed: number) => kinds[seed % kinds.length];
@@ -40,12 +42,12 @@ class Schedule {
   readonly #lines = new Map<Site, readonly Line[]>();
   /** The store of each spoke's orders. */
   readonly #stores = new Map<Site, string>();
-  /** S14. For each spoke, the cursors of its logs in the order in which they first came. */
+  /** For each spoke, the cursors of its logs in the order in which they first came. */
   readonly #cursors = new Map<Site, Set<string>>();
   /** The spokes whose operator has withdrawn a right, and the writes that the hub had refused by then. */
   readonly #refusedBeforeChange = new Map<Site, readonly Write[]>();
   readonly #rolledBack = new Set<Site>();
-  /** S20. A restored hub would lower a time anew, so a run has only the first of these two faults. */
+  /** A restored hub would lower a time anew, so a run has only the first of these two faults. */
   #excluding: 'lowered times' | 'a restored hub' | undefined;
   readonly #saved = new Map<Site, SavedServer>();
 
@@ -199,7 +201,7 @@ class Schedule {
     if (this.#kind === 'restores') return;
     const cursors = this.#rolledBack.has(site) ? [...(this.#cursors.get(site) ?? [])] : [];
     const placeOf = (head: Head | undefined) => (head ? cursors.indexOf(nameOf(head)) : -1);
-    // S14. The write was made here after a refresh that the rollback has undone, and no later one has come.
+    // The write was made here after a refresh that the rollback has undone, and no later one has come.
     this.#writes.checkCausal(
       states,
       (write: Write) => site.nodes.includes(write.node) && placeOf(cursor) < placeOf(write.cursor),
@@ -243,7 +245,7 @@ class Schedule {
   }
 }
 
-/** S13. Requests wait while a spoke is not whole. */
+/** Requests wait while a spoke is not whole. */
 function isReadable({ serving }: Node): boolean {
   return serving !== undefined && (serving.replica.hub.status?.isWhole ?? true);
 }

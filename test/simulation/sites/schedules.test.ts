@@ -13,7 +13,6 @@ const schedules = [...pinned, ...Array.from({ length: scaled(3) }, (_, index) =>
   }),
 );
 
-it.for(schedules)(
-  'S5, S17, S23: linked sites converge, count exactly, and keep to their scopes: $kind, seed $seed',
-  ({ seed }) => expect(runSchedule(seed)).resolves.toBeUndefined(),
+it.for(schedules)('linked sites converge, count exactly, and keep to their scopes: $kind, seed $seed', ({ seed }) =>
+  expect(runSchedule(seed)).resolves.toBeUndefined(),
 );

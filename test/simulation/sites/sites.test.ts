@@ -1,4 +1,4 @@
-/** Linked sites, one scenario per test. docs/internals/linked-sites.md has the rules. */
+/** Linked sites, one scenario per test. */
 import { describe, expect, it } from 'vitest';
 import { millisecondsOf } from '../../../replica/crdt/clock.ts';
 import { replicaNameAtHub, spokeOf } from '../../../replica/names/spoke-names.ts';
@@ -7,7 +7,7 @@ import { lowered } from './limits.ts';
 import { at, incrementing, many, removing, scopeOf, send, shops } from './shops.ts';
 
 describe('linked sites', () => {
-  it('S1, S2, S9, S17: give a spoke its scope alone, and documents enter and leave it live', async () => {
+  it('S1: give a spoke its scope alone, and documents enter and leave it live', async () => {
     const { hub, east, west, write, settle } = await shops(1);
     await write(hub, upserting('orders', { _id: 'o', store: 'east' }), upserting('wages', { _id: 'w' }));
     await write(east, upserting('notes', { _id: 'local' }));
@@ -23,7 +23,7 @@ describe('linked sites', () => {
     expect(at(east, 'notes')).toEqual({ local: {} });
   });
 
-  it('S3, S4, S6, S12: merge as one site does: counters, conflicts, and a removal that takes what it saw', async () => {
+  it('S3, S12: merge as one site does: counters, conflicts, and a removal that takes what it saw', async () => {
     const { hub, east, west, write, settle } = await shops(2);
     await write(
       hub,
@@ -49,7 +49,7 @@ describe('linked sites', () => {
       expect(at(site, 'stock')).toEqual({ tea: { a: 2, n: 115, conflicts: [1] }, rum: { n: 3 } });
   });
 
-  it('S7, S11: keep a refused write at both ends, and take all of it back', async () => {
+  it('S7: keep a refused write at both ends, and take all of it back', async () => {
     const { hub, east, west, write, settle } = await shops(3);
     await write(hub, upserting('stock', { _id: 'tea' }), upserting('orders', { _id: 'o', store: 'north' }));
     await settle();
@@ -70,7 +70,7 @@ describe('linked sites', () => {
     await expect(write(east, upserting('menu', { _id: 'tea' }))).rejects.toMatchObject({ code: 'FORBIDDEN' });
   });
 
-  it('S6: send each write at once, without waiting for the answers of a distant hub', async () => {
+  it('send each write at once, without waiting for the answers of a distant hub', async () => {
     const { network, hub, east, write } = await shops(14);
     east.line.delayMilliseconds = 200;
 
@@ -80,7 +80,7 @@ describe('linked sites', () => {
     expect(Object.keys(at(hub, 'stock'))).toHaveLength(16);
   });
 
-  it('S8: count a keyed write once, although it ran at three sites', async () => {
+  it('count a keyed write once, although it ran at three sites', async () => {
     const { network, hub, all, write, settle } = await shops(4);
     await write(hub, upserting('stock', { _id: 'tea' }));
     await settle();
@@ -94,7 +94,7 @@ describe('linked sites', () => {
     for (const site of [hub, ...all]) expect(at(site, 'stock')).toEqual({ tea: { n: 1 } });
   });
 
-  it('S7, S8: keep no refused write of a request that has counted', async () => {
+  it('S7: keep no refused write of a request that has counted', async () => {
     const { network, hub, east, write, settle } = await shops(4);
     await write(hub, ...['gone', 'back'].map((_id) => upserting('orders', { _id, store: 'east' })));
     await settle();
@@ -112,7 +112,7 @@ describe('linked sites', () => {
     expect([at(hub, '__refusedWrites'), at(east, 'orders')]).toEqual([{}, { back: { store: 'east' } }]);
   });
 
-  it('S7, S8: keep a write as refused if a different request has its key', async () => {
+  it('S7: keep a write as refused if a different request has its key', async () => {
     const { network, hub, all, settle } = await shops(4);
 
     for (const [digit, { nodes, store }] of all.entries()) {
@@ -127,7 +127,7 @@ describe('linked sites', () => {
     ]);
   });
 
-  it('S2: take no replica of the hub for one of a spoke, whatever its host is called', () => {
+  it('take no replica of the hub for one of a spoke, whatever its host is called', () => {
     for (const host of ['east.spoke.example.org', 'east.spoke', 'a.spoke.spoke.b'])
       expect(spokeOf(`${replicaNameAtHub(host)}.abcdefgh`)).toBeUndefined();
   });
@@ -166,7 +166,7 @@ describe('linked sites', () => {
     expect([at(east, 'orders'), at(east, 'menu')]).toEqual([{ north: { store: 'north' } }, {}]);
   });
 
-  it('S16: take the documents that a site had before only if it adopts them', async () => {
+  it('take the documents that a site had before only if it adopts them', async () => {
     const { network, hub, east, write, settle } = await shops(10, { isLinked: false });
     await write(east, upserting('stock', { _id: 'tea', a: 1 }), incrementing('stock', 'tea', 5));
     await write(hub, upserting('stock', { _id: 'tea', b: 2 }));
@@ -185,7 +185,7 @@ describe('linked sites', () => {
     for (const site of [hub, east]) expect(at(site, 'stock')).toEqual({ tea: { a: 1, b: 2, n: 6 } });
   });
 
-  it('S16: adopt more documents than the backlog takes', async () => {
+  it('adopt more documents than the backlog takes', async () => {
     using _ = lowered({ backlogTransactions: 2 });
     const { hub, east, write, settle } = await shops(14, { isLinked: false });
     await write(east, ...many(1), ...['a', 'b', 'c'].map((_id) => upserting('orders', { _id, store: 'east' })));
@@ -196,7 +196,7 @@ describe('linked sites', () => {
     expect(Object.keys({ ...at(hub, 'stock'), ...at(hub, 'orders') }).sort()).toEqual(['a', 'b', 'c', 'd0']);
   });
 
-  it('S16: adopt a document that the replica has evicted', async () => {
+  it('adopt a document that the replica has evicted', async () => {
     const { hub, east, write, settle } = await shops(15, { isLinked: false });
     await write(east, upserting('stock', { _id: 'tea', a: 1, m: { b: 2 } }), incrementing('stock', 'tea', 5));
     await write(east, (writer) => (writer.evict('stock', 'tea') ? ['tea'] : []));
@@ -210,7 +210,7 @@ describe('linked sites', () => {
     expect(view.get('stock', 'tea')?.state.root.map?.presence).toHaveLength(1);
   });
 
-  it('S16: adopt nothing while a document is outside the filter', async () => {
+  it('adopt nothing while a document is outside the filter', async () => {
     const { network, east, write } = await shops(13, { isLinked: false });
     await write(east, upserting('orders', { _id: 'far', store: 'west' }));
 
@@ -223,7 +223,7 @@ describe('linked sites', () => {
     ]);
   });
 
-  it('S20: lower the time of a spoke whose clock is ahead', async () => {
+  it('lower the time of a spoke whose clock is ahead', async () => {
     const { hub, east, write, settle } = await shops(12);
     east.nodes[0].clock.jump(3_600_000);
     await write(east, upserting('stock', { _id: 'tea', a: 'ahead' }));

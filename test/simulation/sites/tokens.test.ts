@@ -1,4 +1,4 @@
-/** Causality tokens between linked sites. docs/internals/linked-sites.md, S19. */
+/** Causality tokens between linked sites (S19). */
 import { describe, expect, it } from 'vitest';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { operationLimits } from '../../../common/limits/operations.ts';

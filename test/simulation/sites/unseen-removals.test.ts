@@ -62,7 +62,7 @@ describe('a spoke that was away while something came and went', () => {
     },
   );
 
-  it('S13, S37: stays paused if an earlier connection has stored the document', async () => {
+  it('S37: stays paused if an earlier connection has stored the document', async () => {
     using _ = lowered({ pageDocuments: 2, refreshDocuments: 2 });
     const all = await restoredBetween(seat, dismissal);
     await all.write(all.hub, ...many(9));

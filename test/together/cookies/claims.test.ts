@@ -1,4 +1,4 @@
-/** A53. Which claims of a cookie reach a device. */
+/** Which claims of a cookie reach a device. */
 import { describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { defineCollections } from '../../../definitions/language.ts';
@@ -24,7 +24,7 @@ async function openSynced(world: World, opening = {}) {
   return { ...app, client, warnings };
 }
 
-describe("A53: a cookie's claims", () => {
+describe("a cookie's claims", () => {
   it.each([[undefined], [['plan']]])('stay off the device unless deviceClaims (%s) names them', async (named) => {
     await using world = await World.open();
     const { device } = await openSynced(world, { collections: collectionsWith(named) });
@@ -106,7 +106,7 @@ describe("A53: a cookie's claims", () => {
   });
 });
 
-it("A53: all of a token's claims serve shared resolvers offline", async () => {
+it("all of a token's claims serve shared resolvers offline", async () => {
   await using world = await World.open();
   const { device } = await openClaimsApp(world);
   device.cookie = undefined;

@@ -1,4 +1,4 @@
-/** A47. A device without `accessToken`, whose browser has a session cookie. */
+/** A device without `accessToken`, whose browser has a session cookie. */
 import { describe, expect, it } from 'vitest';
 import type { Fetch } from '../../../clients/connection/http.ts';
 import { visitorHeader } from '../../../common/cookie-user.ts';
@@ -11,7 +11,7 @@ import { addNote, listNotes, textsIn } from './operations.ts';
 describe.each([
   ['WebSockets', {}],
   ['a proxy without WebSockets', { upgrades: 'refuse' }],
-] as const)('A47: a device with a cookie, over %s', (_, behaviour) => {
+] as const)('a device with a cookie, over %s', (_, behaviour) => {
   async function open(world: World) {
     const app = await openApp(world);
     const device = await world.openDevice({ name: 'laptop', server: world.openProxy(app.site.replicas, behaviour) });
@@ -200,7 +200,7 @@ describe.each([
     expect(textsIn(await client.execute(listNotes))).toEqual([]);
   });
 
-  it("A48: stays a visitor if the app's own fetch adds the cookie, and drops the visitor's mark", async () => {
+  it("stays a visitor if the app's own fetch adds the cookie, and drops the visitor's mark", async () => {
     await using world = await World.open();
     const { device, added } = await open(world);
     const fetch: Fetch = (url, init) => {
@@ -279,7 +279,7 @@ describe.each([
 });
 
 it.each([503, 'hang'] as const)(
-  'A47: a new device whose socket names a user repeats a question that meets %s',
+  'a new device whose socket names a user repeats a question that meets %s',
   async (answer) => {
     await using world = await World.open();
     const { site, sessions } = await openApp(world);

@@ -149,7 +149,7 @@ describe("a request behind a proxy's password", () => {
   });
 });
 
-describe('A44: the origin of a cookie', () => {
+describe('the origin of a cookie', () => {
   it.each<Headers>([
     {},
     { 'sec-fetch-site': 'same-origin' },
@@ -198,7 +198,7 @@ describe('A44: the origin of a cookie', () => {
   });
 });
 
-describe('A46: open connections', () => {
+describe('open connections', () => {
   it("end at every replica after a sign-out, and those of the user's other session stay", async () => {
     await using world = await World.open();
     const { site, server, sessions } = await openApp(world);

@@ -64,7 +64,7 @@ async function decidersOf(store: string) {
 const duplicatesAt = async (admin: Person) =>
   (await admin.query('{ replica { duplicates { collection fields ids } } }')).replica.duplicates;
 
-it('S40, S42: two shops sell through cuts beside web orders, and each sale keeps a number of its own', async () => {
+it('S42: two shops sell through cuts beside web orders, and each sale keeps a number of its own', async () => {
   await using east = await openShop('east', { replicas: 2 });
   await using west = await openShop('west', { at: 1 });
   const answered: Record<string, number | string>[] = [];
@@ -100,7 +100,7 @@ it('S40, S42: two shops sell through cuts beside web orders, and each sale keeps
     }
 });
 
-it('S41, S44: a wiped shop goes on after archived and removed receipts, and knows the archived codes', async () => {
+it('a wiped shop goes on after archived and removed receipts, and knows the archived codes', async () => {
   {
     await using shop = await openShop('north');
     for (const id of ['n1', 'n2', 'n3']) await sell(shop.ann, 'north', `_id: "${id}", code: "${id}"`);
@@ -128,7 +128,7 @@ it('S41, S44: a wiped shop goes on after archived and removed receipts, and know
   expect(await sell(shop.ann, 'north', 'code: "n2"')).toBe(5);
 });
 
-it('S42, S43: of tills that register the same guest at once, one wins, and a till without a link says so', async () => {
+it('S42: of tills that register the same guest at once, one wins, and a till without a link says so', async () => {
   await using one = await openShop('one');
   await using two = await openShop('two', { at: 1 });
 
@@ -166,7 +166,7 @@ it('S42: a shop goes on after the numbers that the admin imports at the hub', as
   expect(await sell(shop.ann, 'old')).toBe(length + 2);
 });
 
-it('S45: a hand-over waits for the sales of a shop that is away, and a forgotten shop leaves its keys', async () => {
+it('a hand-over waits for the sales of a shop that is away, and a forgotten shop leaves its keys', async () => {
   await using till = await openShop('till-port');
   await using kiosk = await openShop('kiosk-port');
   till.line.cut();
@@ -188,7 +188,7 @@ it('S45: a hand-over waits for the sales of a shop that is away, and a forgotten
   expect((await hub.ann.send('handOverKeys(from: "till-port")')).outcome).toBe('FORBIDDEN');
 });
 
-it('S40: a spoke that fixes another field of a key asks the shop whose part overlaps with its own', async () => {
+it('a spoke that fixes another field of a key asks the shop whose part overlaps with its own', async () => {
   await using shop = await openShop('mall');
   await using campaign = await openShop('gifts', { kind: 'campaign' });
   await hub.admin.write('upsertOrder(order: { _id: "m1", store: "mall" }) { __typename }');
@@ -207,7 +207,7 @@ it('S40: a spoke that fixes another field of a key asks the shop whose part over
   expect(deciders).toContainEqual({ fixed: { code: 'gift' }, spoke: null, candidates: ['gifts'] });
 });
 
-it('S45: a spoke whose token names another store lets go of the former one', async () => {
+it('a spoke whose token names another store lets go of the former one', async () => {
   {
     await using van = await openShop('van-fair');
     await sell(van.ann, 'fair');
@@ -221,7 +221,7 @@ it('S45: a spoke whose token names another store lets go of the former one', asy
   expect([await decidersOf('beach'), await sell(hub.bob, 'fair')]).toEqual([['van-fair', 'van-fair'], 2]);
 });
 
-it('S46: after a forced hand-over both documents with a value stay, can be edited, and are listed', async () => {
+it('after a forced hand-over both documents with a value stay, can be edited, and are listed', async () => {
   await using shop = await openShop('isle');
   shop.line.cut();
   await hub.admin.write('handOverKeys(from: "isle", force: true)');

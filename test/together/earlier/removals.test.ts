@@ -8,7 +8,7 @@ beforeEach(openWorld);
 
 const removeTask = remove('tasks', 't');
 
-describe('W3: a removal', () => {
+describe('a removal', () => {
   it('leaves nothing of what its user had seen, or had written', async () => {
     const { ann, admin, offline } = await openApp();
     await ann.write(edit('set: { title: "old" }, increment: { votes: 1 }'), offline);
@@ -23,7 +23,7 @@ describe('W3: a removal', () => {
   it.each([
     ['a newer text', true, 5],
     ['a text that it had seen', false, 0],
-  ])('M33: leaves the unseen increments of a counter that is hidden by %s', async (_, isUnseen, n) => {
+  ])('leaves the unseen increments of a counter that is hidden by %s', async (_, isUnseen, n) => {
     const { admin } = await openApp();
     const update = (...operations: string[]) =>
       `update(collection: "things", id: "a", operations: [{ ${operations.join(' } { ')} }]) { __typename }`;
@@ -83,7 +83,7 @@ describe('W3: a removal', () => {
     expect(await admin.read()).toBeUndefined();
   });
 
-  it('D28: is a removal for beforeCommit, whatever it leaves', async () => {
+  it('is a removal for beforeCommit, whatever it leaves', async () => {
     const { ann, bob, admin, offline } = await openApp();
     await bob.write(edit('set: { text: "newer", state: "done" }'));
 
@@ -94,7 +94,7 @@ describe('W3: a removal', () => {
   });
 });
 
-describe('A23: a removal takes nothing, and lists no id,', () => {
+describe('a removal takes nothing, and lists no id,', () => {
   const until = JSON.stringify(new Date(Date.now() + 86_400_000));
 
   it.each([
@@ -156,7 +156,7 @@ describe('A23: a removal takes nothing, and lists no id,', () => {
   });
 });
 
-describe('A24: onRemove', () => {
+describe('onRemove', () => {
   it('removes what was seen, and leaves the rest as remnants, also in a cycle', async () => {
     const { ann, bob, admin } = await openApp();
     const basedOn = await bob.write(`upsertComments(documents: [

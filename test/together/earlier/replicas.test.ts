@@ -5,7 +5,7 @@ import { type Causality, edit, longAgo, openTwo, remove, upsert } from './site.t
 
 beforeEach(openWorld);
 
-it('W1, W2: an old offline edit does not erase a newer one, and a write that has seen both settles them', async () => {
+it('W1: an old offline edit does not erase a newer one, and a write that has seen both settles them', async () => {
   const { a, b } = await openTwo();
   await b.bob.read('tasks', 't', await a.bob.write(edit('set: { title: "newer", state: "begun" }')));
 
@@ -21,7 +21,7 @@ it('W1, W2: an old offline edit does not erase a newer one, and a write that has
   expect({ title, conflicts }).toEqual({ title: 'old', conflicts: {} });
 });
 
-it('W1, W3: the writes of one client follow each other from replica to replica', async () => {
+it('W1: the writes of one client follow each other from replica to replica', async () => {
   const { a, b } = await openTwo();
   const causality = { ...a.offline, client: 'phone' };
   await b.ann.read('tasks', 't', await a.ann.write(edit('set: { title: "one" }'), causality));
@@ -55,7 +55,7 @@ it('W4: a replica that is cut off takes a write whose token it lacks, and refuse
   expect(await b.ann.read('notes', 'n')).toEqual({ _id: 'n', text: 'b', conflicts: {} });
 });
 
-describe('A24: a pushed removal', () => {
+describe('a pushed removal', () => {
   const comment = (fields: string) => upsert('comments', fields);
   async function open() {
     const { a, b } = await openTwo();

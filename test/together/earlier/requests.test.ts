@@ -108,7 +108,7 @@ describe('W1: a write replaces the former writes', () => {
   });
 });
 
-it('W2: a time in the future counts as now', async () => {
+it('a time in the future counts as now', async () => {
   const { ann, bob, basedOn } = await openApp();
   await ann.write(setTitle('from the future'), { basedOn, writtenAt: Date.now() * 1000 });
 

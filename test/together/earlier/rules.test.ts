@@ -5,7 +5,7 @@ import { edit, longAgo, openApp, upsert } from './site.ts';
 
 beforeEach(openWorld);
 
-describe('A22: a write that loses', () => {
+describe('a write that loses', () => {
   it('is refused where it would be refused if it won', async () => {
     const { ann, bob, admin, offline } = await openApp();
     await bob.write(`other: upsertTask(task: { _id: "p", team: "red", title: "p" }) { __typename }
@@ -110,7 +110,7 @@ describe('W4: an earlier write', () => {
   });
 });
 
-describe('D27: the fields that the server sets', () => {
+describe('the fields that the server sets', () => {
   it.each([
     ['an update', edit('set: { title: "old", place: { city: "Oslo" } }')],
     ['an upsert', upsert('tasks', '_id: "t", title: "old", place: { city: "Oslo" }')],
@@ -141,7 +141,7 @@ describe('D27: the fields that the server sets', () => {
   });
 });
 
-describe('C26: a field of a unique key', () => {
+describe('a field of a unique key', () => {
   it.each([
     ['loses', longAgo],
     ['wins', undefined],

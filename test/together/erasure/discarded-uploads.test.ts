@@ -5,7 +5,7 @@ import { tracesOf } from '../../servers/traces.ts';
 import { person, personWith } from '../../uploads/people.ts';
 import { admin, environment, eraseAda, idsAt, reaches, remove, run, system } from './site.ts';
 
-it("X48: erases the user's unused upload, and no file that others have uploaded or a document has had", async () => {
+it("erases the user's unused upload, and no file that others have uploaded or a document has had", async () => {
   await using site = await openServer(environment, system);
   const eve = await person(site, 'eve');
   const bob = await person(site, 'bob');
@@ -36,7 +36,7 @@ it("X48: erases the user's unused upload, and no file that others have uploaded 
   await expect.poll(() => idsAt(site, '__erasedFiles')).toEqual([]);
   await reaches(site, 'DONE');
   expect(idsAt(site, '__attachments')).toEqual([...spared, unrelated].sort());
-  // X46. Another user's device may still upload its own copy.
+  // Another user's device may still upload its own copy.
   const answer = await fetch(`${site.url}/attachments/uploads/${twice}`, { headers: bob.headers });
   expect(await answer.json()).toEqual({ lastErasure: 0 });
   expect(await tracesOf(['Daguerreotype'], { folders: [site.dataFolder] })).toEqual([]);

@@ -133,7 +133,7 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
   }
 });
 
-it('X6: the command names a replica that is cut off, whose late writes go on its return, without history', async () => {
+it('the command names a replica that is cut off, whose late writes go on its return, without history', async () => {
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.ts');
   // The app's own `erase` keeps its name.
@@ -170,7 +170,7 @@ it('X6: the command names a replica that is cut off, whose late writes go on its
   expect(await tracesOf(['Somerville', 'Augusta', 'Ockham'], places)).toEqual([]);
 });
 
-it('X7: doctor names a document that got an erased file at a replica that was cut off', async () => {
+it('doctor names a document that got an erased file at a replica that was cut off', async () => {
   await using ownRedis = await startRedis({ appendOnly: false });
   await using line = await startProxy(ownRedis);
   const open = (REPLICA_ID: string, port: number) =>
@@ -194,7 +194,7 @@ it('X7: doctor names a document that got an erased file at a replica that was cu
   expect(await findings()).not.toContain(photo);
 });
 
-it('X28, N8: a recovered copy keeps the snapshots of the original, and names them', async () => {
+it('X28: a recovered copy keeps the snapshots of the original, and names them', async () => {
   await using first = await startRedis({ appendOnly: false });
   await using second = await startRedis({ appendOnly: false });
   const environment = { ...chat, ...bucket.environment, SNAPSHOT_STORE: `${bucket.environment.BLOB_STORE}-shared` };

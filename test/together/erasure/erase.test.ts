@@ -28,7 +28,7 @@ const users = [
   { _id: 'bob', name: 'Babbage' },
 ];
 
-it('X2, X8, X11: erases cycles, removed dependents and dead letters, and clears references', async () => {
+it('erases cycles, removed dependents and dead letters, and clears references', async () => {
   allowLoggedError('an event has become a dead letter');
   await using site = await openServer(environment, system);
   const messages = [
@@ -68,7 +68,7 @@ it('X2, X8, X11: erases cycles, removed dependents and dead letters, and clears 
   expect(await tracesOf(values, { folders: [site.dataFolder] })).toEqual([]);
 });
 
-it('X7: erases the files and uploads of a removed user, but not a file that another document has', async () => {
+it('erases the files and uploads of a removed user, but not a file that another document has', async () => {
   await using site = await openServer(environment, system);
   const ada = await person(site, 'ada');
   const setPhoto = (id: string, file: string) =>
@@ -98,7 +98,7 @@ it('X7: erases the files and uploads of a removed user, but not a file that anot
   });
 });
 
-it('X4: keeps a user who signs up again at once, and can erase that user too', async () => {
+it('keeps a user who signs up again at once, and can erase that user too', async () => {
   await using site = await openServer(environment, system);
   await put(site, {
     users,
@@ -122,7 +122,7 @@ it('X4: keeps a user who signs up again at once, and can erase that user too', a
   expect([idsAt(site, 'users'), idsAt(site, 'messages')]).toEqual([['bob'], []]);
 });
 
-it('X12: keeps what beforeCommit refuses, erases the rest, and tells doctor', async () => {
+it('keeps what beforeCommit refuses, erases the rest, and tells doctor', async () => {
   allowLoggedError('an erasure is held up');
   await using site = await openServer(environment, system);
   const messages = [
@@ -195,7 +195,7 @@ it('erases more dependents than a transaction takes, while writes go on', async 
   expect(idsAt(site, 'messages')).toEqual(['own']);
 });
 
-it('X1: finishes after a kill at each step, and loses no other document', async () => {
+it('finishes after a kill at each step, and loses no other document', async () => {
   await using folder = await temporaryFolder();
   const environment = await withRecipe(folder.path);
   await using first = await startServer(environment);

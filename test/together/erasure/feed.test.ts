@@ -34,7 +34,7 @@ async function erase(site: Site, card: string) {
   expect(await site.run(`{ erasure${asked} }`)).toEqual({ erasure: { state: 'DONE' } });
 }
 
-it('X47: names each erased document by the mark that it came with, also after a restart', async () => {
+it('names each erased document by the mark that it came with, also after a restart', async () => {
   const site = await openSite(cards);
   for (const card of ['held', 'moved', 'stays']) await give(site, card, 'ada');
   const [held, moved, stays] = (await pull(site)).map(({ changes }) => changes[0]?.mark);
@@ -51,7 +51,7 @@ it('X47: names each erased document by the mark that it came with, also after a 
   expect(new Set([held, moved, stays]).size).toBe(3);
 });
 
-it('X47: reaches the reader at a spoke', async () => {
+it('reaches the reader at a spoke', async () => {
   const hub = await openSite(cards);
   const HUB_TOKEN = await signSpokeToken({ name: 'east', kind: 'shop', claims: {} }, jwtSecret);
   const spoke = await openSite(cards, { HUB_URL: hub.url, HUB_TOKEN });
@@ -66,7 +66,7 @@ it('X47: reaches the reader at a spoke', async () => {
   expect(await pull(spoke)).toMatchObject([{ changes: [], erasedMarks: [mark] }]);
 });
 
-it('X47: tells neither the name nor the past of a hidden document, and nobody can compute its mark', async () => {
+it('tells neither the name nor the past of a hidden document, and nobody can compute its mark', async () => {
   const [site, other] = [await openSite(cards), await openSite(cards)];
   await give(other, 'hidden', 'ada');
   for (const owner of ['bob', 'eve']) await give(site, 'hidden', owner);

@@ -32,7 +32,7 @@ it.each([
   ['lacks', 'folder'],
   ['has', 'folder'],
   ['has', 'bucket'],
-])('X6: erases it from a replica that is cut off, %s the record, and stores in a %s', async (how, place) => {
+])('erases it from a replica that is cut off, %s the record, and stores in a %s', async (how, place) => {
   await using redis = await startRedis({ appendOnly: false });
   await using line = await startProxy(redis);
   const settings = { ...environment, ...(place === 'bucket' && bucket.environment) };
@@ -73,7 +73,7 @@ it('X9: erases it from a spoke that is away', async () => {
 
 const races = ['folder', 'bucket'].flatMap((place) => ['commit', 'keep', 'release'].map((step) => [place, step]));
 
-it.each(races)('X46: leaves nothing in a %s if the erasure comes just before the %s', async (place, step) => {
+it.each(races)('leaves nothing in a %s if the erasure comes just before the %s', async (place, step) => {
   if (step === 'keep') {
     // The erasure deletes the partial file under the upload. The client's next attempt learns of the erasure.
     allowLoggedError('an upload cannot be written to the disk');

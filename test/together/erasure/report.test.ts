@@ -6,7 +6,7 @@ import { openServer } from '../../servers/tideline.ts';
 import { addPhoto } from './photo.ts';
 import { environment, eraseAda, reaches, reportAt, run, system } from './site.ts';
 
-it('X13: names the uploads of refused writes as out of reach', async () => {
+it('names the uploads of refused writes as out of reach', async () => {
   await using site = await openServer(environment, system);
   await addPhoto(site);
 
@@ -21,7 +21,7 @@ it('X13: names the uploads of refused writes as out of reach', async () => {
   });
 });
 
-it('X7: names the action that a bucket denies, and finishes once it is allowed', async () => {
+it('names the action that a bucket denies, and finishes once it is allowed', async () => {
   allowLoggedError('the bucket of BLOB_STORE cannot be used');
   await using bucket = await startMockBucket();
   for (const [name, value] of Object.entries(bucket.environment)) vi.stubEnv(name, value);

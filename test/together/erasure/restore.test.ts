@@ -64,7 +64,7 @@ async function expectErased(site: EmbeddedServer) {
   expect(await tracesOf(['Lovelace', 'Augusta', 'Bernoulli'], { folders: [site.dataFolder] })).toEqual([]);
 }
 
-it('X17: repeats the erasure of a newer backup, also for documents that had another owner or were held', async () => {
+it('repeats the erasure of a newer backup, also for documents that had another owner or were held', async () => {
   const { site, settings, backUp, erase, stop, restoreWith } = await backedUp();
   await put(site, { messages: [{ _id: 'moved', author: 'bob', text: 'evidence' }] });
   const name = await backUp();
@@ -84,7 +84,7 @@ it('X17: repeats the erasure of a newer backup, also for documents that had anot
   expect(stdout).toContain(`Found 1 later erasure in the backup ${newer}`);
 });
 
-it('X17: finds the folder that was moved aside, and no device gets the person or brings her back', async () => {
+it('finds the folder that was moved aside, and no device gets the person or brings her back', async () => {
   const { site, settings, erase, stop, restoreWith } = await backedUp({ PORT: `${await freePort()}` });
   const token = await tokenOf({ sub: 'bob' });
   const storage = memoryStorage();
@@ -105,7 +105,7 @@ it('X17: finds the folder that was moved aside, and no device gets the person or
   expect((await client.execute('{ users { nodes { _id } } }')).data).toEqual({ users: { nodes: [{ _id: 'bob' }] } });
 });
 
-it('X18: serves nothing until the erasures of a list are repeated, also after a restart', async () => {
+it('serves nothing until the erasures of a list are repeated, also after a restart', async () => {
   allowLoggedError('a job has failed');
   const { settings, photo, at, stop, restoreWith } = await backedUp();
   await stop();
@@ -128,7 +128,7 @@ it('X18: serves nothing until the erasures of a list are repeated, also after a 
   await expectErased(restored);
 });
 
-it('X17: keeps a person who signed up again before the backup', async () => {
+it('keeps a person who signed up again before the backup', async () => {
   const { site, settings, at, backUp, erase, stop, restoreWith } = await backedUp();
   await erase();
   await put(site, { users: [{ _id: 'ada', name: 'anew' }] });
@@ -144,7 +144,7 @@ it('X17: keeps a person who signed up again before the backup', async () => {
   expect(stored(restored, 'users').ada).toEqual({ name: 'anew' });
 });
 
-it('X17: refuses a bad list, names a backup that it cannot read, and skips erasures on request', async () => {
+it('refuses a bad list, names a backup that it cannot read, and skips erasures on request', async () => {
   const { settings, first, at, backUp, erase, stop, restoreWith } = await backedUp();
   await erase();
   await writeFile(at(`backups/${await backUp()}/replica.mdb`), 'damaged');
@@ -176,7 +176,7 @@ describe('a site whose Redis has the only record of an erasure', () => {
     return { ...site, redis };
   }
 
-  it('X17: reads the former Redis', async () => {
+  it('reads the former Redis', async () => {
     const { redis, settings, restoreWith } = await stoppedAfterErasure();
     const REDIS_URL = `${redis.url}/1`;
     vi.stubEnv('REDIS_URL', REDIS_URL);
@@ -191,7 +191,7 @@ describe('a site whose Redis has the only record of an erasure', () => {
     await expectErased(restored);
   });
 
-  it('X17: says how to keep the erasures before Redis is emptied, and warns if it has read no later state', async () => {
+  it('says how to keep the erasures before Redis is emptied, and warns if it has read no later state', async () => {
     const { redis, restoreWith } = await stoppedAfterErasure();
     expect(await restoreWith()).toMatchObject({ code: 1, stderr: expect.stringContaining('--erasures-from') });
     await redis.wipe();
@@ -209,7 +209,7 @@ describe('a site in Redis that is lost with all its disks', () => {
   });
   afterAll(() => bucket?.[Symbol.asyncDispose]());
 
-  it.for(['restore', 'recover'])('X17: %s has the erasure from the snapshots, at each replica', async (command) => {
+  it.for(['restore', 'recover'])('%s has the erasure from the snapshots, at each replica', async (command) => {
     await using redis = await startRedis({ appendOnly: false });
     const SNAPSHOT_STORE = `s3://${bucket.name}/${command}`;
     const shared = { ...bucket.environment, SNAPSHOT_STORE, REDIS_URL: redis.url };

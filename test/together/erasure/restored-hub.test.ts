@@ -66,7 +66,7 @@ it.for(['after', 'after, with the spoke away'] as const)('X9: goes on from a bac
   await (await restoredFrom(backup)).expectErased();
 });
 
-it('X17: goes on from an older backup if the restore has carried the erasure', async () => {
+it('goes on from an older backup if the restore has carried the erasure', async () => {
   await (await restoredFrom('before, with the erasure')).expectErased();
 });
 

@@ -44,7 +44,7 @@ it('X9: reaches a spoke that the user has left, with its own collections and its
   expect(await tracesOf(['Lovelace', 'countess', 'Ockham', 'Horsley'], { folders })).toEqual([]);
 });
 
-it('X8, S60: takes the values out of the record of a request, which still keeps it from running twice', async () => {
+it('S60: takes the values out of the record of a request, which still keeps it from running twice', async () => {
   await using hub = await openHub({ environment, system });
   await put(hub, { users: [ada] });
   const move = 'mutation { updateUser(id: "ada", set: { store: "Horsley" }) { __typename } }';
@@ -64,7 +64,7 @@ it('X8, S60: takes the values out of the record of a request, which still keeps 
   expect(read()).toEqual({ documents: [], counted: before.counted });
 });
 
-it('X8: takes a unique value out of a request that the spoke has not removed yet', async () => {
+it('takes a unique value out of a request that the spoke has not removed yet', async () => {
   const { errandFor } = Asker.prototype;
   using _ = vi.spyOn(Asker.prototype, 'errandFor').mockImplementation(function (this: Asker, wanted) {
     return { ...errandFor.call(this, wanted), end() {} };
@@ -81,7 +81,7 @@ it('X8: takes a unique value out of a request that the spoke has not removed yet
   expect(Object.values(stored(hub, '__keyRequests'))).toMatchObject([{ holders: ['bob'] }]);
 });
 
-it('X6: keeps no unique value of a request that reaches the hub after the erasure', async () => {
+it('keeps no unique value of a request that reaches the hub after the erasure', async () => {
   await using hub = await openHub({ environment, system });
   await put(hub, { users: [ada] });
   await using spoke = await hub.openSpoke('store-7', { system });
@@ -107,7 +107,7 @@ it('X6: keeps no unique value of a request that reaches the hub after the erasur
   expect(await tracesOf(['countess', 'enchantress'], { folders })).toEqual([]);
 });
 
-it('X10, X13: names a spoke that is away, drops its late writes, and lets it use the id again', async () => {
+it('names a spoke that is away, drops its late writes, and lets it use the id again', async () => {
   await using hub = await openHub({ environment, system });
   await put(hub, { users: [ada, { _id: 'taken', store: '8' }] });
   await using spoke = await hub.openSpoke('store-7', { system });

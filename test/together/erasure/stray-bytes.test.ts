@@ -45,7 +45,7 @@ async function open(folder: string, more: Environment = {}) {
   return { ...site, collectAfter, erase: () => run(site, eraseAda).then(() => reaches(site, 'DONE')) };
 }
 
-it('X15: deletes bytes that a bucket dates after their tombstone, although no write was late', async () => {
+it('deletes bytes that a bucket dates after their tombstone, although no write was late', async () => {
   await using site = await open('dated');
   await addPhoto(site);
   await site.erase();
@@ -55,7 +55,7 @@ it('X15: deletes bytes that a bucket dates after their tombstone, although no wr
   expect(await blobsIn('dated')).toEqual([]);
 });
 
-it('X15: deletes bytes that an upload has stored as its last act', async () => {
+it('deletes bytes that an upload has stored as its last act', async () => {
   allowLoggedError('the process ends here');
   allowAnswer(500, '/attachments');
   await using site = await open('crashed');
@@ -73,7 +73,7 @@ it('X15: deletes bytes that an upload has stored as its last act', async () => {
   expect(await blobsIn('crashed')).toEqual([]);
 });
 
-it('X15: deletes such bytes from a folder, without the wait for other replicas', async () => {
+it('deletes such bytes from a folder, without the wait for other replicas', async () => {
   await using site = await open('', { BLOB_STORE: '' });
   await addPhoto(site);
   await site.erase();
@@ -84,7 +84,7 @@ it('X15: deletes such bytes from a folder, without the wait for other replicas',
   expect(await tracesOf(['Lovelace'], { folders: [site.dataFolder] })).toEqual([]);
 });
 
-it('X15: keeps a file that is added anew at another replica, while its record is on the way', async () => {
+it('keeps a file that is added anew at another replica, while its record is on the way', async () => {
   await using redis = await startRedis({ appendOnly: false });
   await using line = await startProxy(redis);
   await using a = await open('anew', { REPLICA_ID: 'a', REDIS_URL: `redis://127.0.0.1:${redis.port}` });

@@ -4,7 +4,7 @@ import { openServer } from '../../servers/tideline.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { admin, environment, eraseAda, reaches, run, system } from './site.ts';
 
-it('X46: deletes the half of a renewal that it has, and takes the file again only as a new one', async () => {
+it('deletes the half of a renewal that it has, and takes the file again only as a new one', async () => {
   await using site = await openServer(environment, system);
   const uploads = `${site.url}/attachments/uploads`;
   const tus = { ...admin, 'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream' };

@@ -65,7 +65,7 @@ const denying = (isDenied: (url: string) => boolean) =>
     request.pipe(passed).on('error', () => response.destroy());
   });
 
-it('X34: deletes the old versions of the file, its upload and the snapshots, and of nothing else', async () => {
+it('deletes the old versions of the file, its upload and the snapshots, and of nothing else', async () => {
   await using redis = await startRedis({ appendOnly: false });
   await using site = await open('all', { REDIS_URL: redis.url, SNAPSHOT_STORE: `s3://${Bucket}/all` });
   const others = [`all/ab/${'ab'.repeat(32)}`, 'all/tideline/logs/notes.txt', 'all/uploads/notes.txt'];
@@ -82,7 +82,7 @@ it('X34: deletes the old versions of the file, its upload and the snapshots, and
   expect(aboutVersions(places)).toEqual([]);
 });
 
-it('X34: lists the keys whose versions the provider keeps, and deletes them at the next request', async () => {
+it('lists the keys whose versions the provider keeps, and deletes them at the next request', async () => {
   let isLocked = true;
   await using provider = await denying((url) => isLocked && url.includes('versionId='));
   await using site = await open('locked', { AWS_ENDPOINT_URL: provider.url });
@@ -98,7 +98,7 @@ it('X34: lists the keys whose versions the provider keeps, and deletes them at t
   expect(await keysWith('Lovelace', 'locked')).toEqual([]);
 });
 
-it('X34: tells the two kinds of buckets apart without any permission for versions', async () => {
+it('tells the two kinds of buckets apart without any permission for versions', async () => {
   await using provider = await denying((url) => /[?&]version/.test(url));
   await using versioned = await open('blind', { AWS_ENDPOINT_URL: provider.url });
   await using plain = await open('', { ...bucket.environment, AWS_ENDPOINT_URL: provider.url });
@@ -109,7 +109,7 @@ it('X34: tells the two kinds of buckets apart without any permission for version
   expect(aboutVersions(await erase(plain))).toEqual([]);
 });
 
-it('X13: advises in whole sentences, and not about versions without versioning', async () => {
+it('advises in whole sentences, and not about versions without versioning', async () => {
   await using site = await open('', bucket.environment);
   await addPhoto(site);
 

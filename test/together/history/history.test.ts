@@ -72,7 +72,7 @@ async function openTeam(variables = {}, options = {}) {
 }
 
 describe('the history of a document', () => {
-  it('H1: says who changed what, with both times of an offline edit that lost, alike at two replicas', async () => {
+  it('says who changed what, with both times of an offline edit that lost, alike at two replicas', async () => {
     const redis = await startRedis();
     onTestFinished(async () => await redis[Symbol.asyncDispose]());
     const a = await openTeam({ REDIS_URL: redis.url });
@@ -157,7 +157,7 @@ describe('the history of a document', () => {
     expect(await kindsOf(site, 'notes/n', await user('bob', 'boss'))).toHaveLength(3);
   });
 
-  it('H8: is not for whoever takes the id of a removed team or task', async () => {
+  it('is not for whoever takes the id of a removed team or task', async () => {
     const site = await openTeam();
     await site.run('mutation { removeTeam(id: "red") { ids } }', ann);
 
@@ -171,7 +171,7 @@ describe('the history of a document', () => {
     expect(await kindsOf(site, 'notes/n', eve)).toEqual([]);
   });
 
-  it('H8: is whole again after the removal of its team is undone', async () => {
+  it('is whole again after the removal of its team is undone', async () => {
     const site = await openTeam();
     await site.run('mutation { removeTeam(id: "red") { ids } }', ann);
     const [{ transaction }] = await versionsOf(site, 'teams/red', admin, 'transaction');
@@ -186,7 +186,7 @@ describe('the history of a document', () => {
     ]);
   });
 
-  it('H9: does not name an author whom a field rule hides', async () => {
+  it('does not name an author whom a field rule hides', async () => {
     const site = await openTeam();
     await site.run('mutation { upsertBallot(ballot: { _id: "b", vote: "no" }) { __typename } }', ann);
 
@@ -194,7 +194,7 @@ describe('the history of a document', () => {
     expect(await versionsOf(site, 'ballots/b', await user('bob', 'boss'), 'subject')).toEqual([{ subject: 'ann' }]);
   });
 
-  it('H6: ends with an erasure, which leaves the other documents of its transactions alone', async () => {
+  it('ends with an erasure, which leaves the other documents of its transactions alone', async () => {
     const site = await openTeam({}, { sinks: { all: feed({ collections: ['teams', 'tasks'], before: true }) } });
     const pulled = async () => (await fetch(`${site.url}/events/all`, { headers: admin })).text();
     expect(await pulled()).toContain('Pump');
@@ -210,7 +210,7 @@ describe('the history of a document', () => {
     expect(await kindsOf(site, 'teams/red', bob)).toEqual(['CREATED']);
   });
 
-  it('H6: scrubs the keypaths that a version keeps of a removal', async () => {
+  it('scrubs the keypaths that a version keeps of a removal', async () => {
     const site = await openTeam();
     const stored = vi.spyOn(EventRecords.prototype, 'setEvent');
     onTestFinished(() => stored.mockRestore());
@@ -227,7 +227,7 @@ describe('the history of a document', () => {
     await expect.poll(records).not.toContain('Zelda');
   });
 
-  it('H3: reads as many records for a page among ten times the versions', async () => {
+  it('reads as many records for a page among ten times the versions', async () => {
     const site = await openTeam();
     const reads = vi.spyOn(StoredEvents.prototype, 'event');
     onTestFinished(() => reads.mockRestore());

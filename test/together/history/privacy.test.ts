@@ -120,7 +120,7 @@ describe.each([
   ['the history', { history }, textsInHistory],
   ['a feed on a site without history', { sinks }, textsInFeed],
 ])('%s', (_, options, texts) => {
-  it('H10, O35: hides from the next ward what the dependents of a chart said before its move, at any replica', async () => {
+  it('hides from the next ward what the dependents of a chart said before its move, at any replica', async () => {
     const site = await openClinic(options);
     const names = ['notes/edited', 'notes/removed', 'bills/masked'];
     await write(site, ...names.map((name) => put(name, 'chart: "c", text: "internal"')));
@@ -212,7 +212,7 @@ describe.each([
   });
 });
 
-describe('O36: a feed that began to store the charts later', () => {
+describe('a feed that began to store the charts later', () => {
   const unjudged = { all: feed({ collections: ['notes', 'letters'], before: true }) };
 
   async function afterDeploy(...transactions: string[][]) {
@@ -250,7 +250,7 @@ describe('O36: a feed that began to store the charts later', () => {
   });
 });
 
-describe('H11: without a rule for the history', () => {
+describe('without a rule for the history', () => {
   it('a visitor learns no author, also beside a user who watches the same versions', async () => {
     const site = await openSite(defineCollections({ answers: sources.answers }, { api: { generic: true }, history }));
     await site.run(`mutation { ${put('answers/a')} }`, ann);
@@ -284,7 +284,7 @@ describe('H11: without a rule for the history', () => {
   });
 });
 
-describe('H11: access.history', () => {
+describe('access.history', () => {
   it('names who reads versions: a role, everybody, or only the admin', async () => {
     const site = await openClinic();
     const auditor = await user('bob', 'auditor');

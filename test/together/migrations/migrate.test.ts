@@ -12,7 +12,7 @@ withSite((opened) => {
 const contact = 'Ann Old';
 
 describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split whose function is %s', (people) => {
-  it('D31: is made by a write of another field, and loses to an earlier edit without a conflict', async () => {
+  it('is made by a write of another field, and loses to an earlier edit without a conflict', async () => {
     const basedOn = await site.store(people, { _id: 'filled', contact });
 
     await site.edit(people, 'filled', { note: 'x' });
@@ -23,7 +23,7 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
     expect([edited.first, edited.last ?? null, edited.conflicts]).toEqual(['Anna', null, undefined]);
   });
 
-  it('D34: is made again by each change of the old field', async () => {
+  it('is made again by each change of the old field', async () => {
     await site.store(people, { _id: 'again', contact });
 
     for (const [first, last] of [
@@ -35,7 +35,7 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
     }
   });
 
-  it('D36: is made again by the command after a replica without it has changed the old field', async () => {
+  it('is made again by the command after a replica without it has changed the old field', async () => {
     await site.store(people, { _id: 'outdated', contact }, { _id: 'corrected', contact });
     await site.migrate(people, ['outdated', 'corrected']);
     await site.edit(people, 'corrected', { first: 'Anna' });
@@ -45,13 +45,13 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
     await site.migrate(people, ['outdated', 'corrected']);
 
     expect(await site.read(people, 'outdated')).toMatchObject({ first: 'Bea', last: 'New' });
-    // D46. A function that clears the old field must keep the later edit somewhere.
+    // A function that clears the old field must keep the later edit somewhere.
     const corrected = people === 'consuming' ? { first: 'Ann', conflicts: ['first'] } : { first: 'Anna' };
     expect(await site.read(people, 'corrected')).toMatchObject(corrected);
     expect(await site.migrate(people, ['outdated', 'corrected'])).toEqual([]);
   });
 
-  it('D32: keeps what users write to the new fields, or remove', async () => {
+  it('keeps what users write to the new fields, or remove', async () => {
     await site.store(people, { _id: 'edited', contact }, { _id: 'cleared', contact });
     await site.edit(people, 'edited', { first: 'Anna' });
     await site.edit(people, 'cleared', { first: undefined, last: undefined });
@@ -64,7 +64,7 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
     expect([cleared.first ?? null, cleared.last ?? null]).toEqual([null, null]);
   });
 
-  it('D33: follows the winner of two edits of the old field, and lists the loser', async () => {
+  it('follows the winner of two edits of the old field, and lists the loser', async () => {
     const basedOn = await site.store(people, { _id: 'rivals', contact });
 
     await site.edit(people, 'rivals', { contact: 'Bea Late' });
@@ -83,7 +83,7 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
 });
 
 describe('a write', () => {
-  it('D35: may have values of former kinds, for counters, sets and members of maps too', async () => {
+  it('may have values of former kinds, for counters, sets and members of maps too', async () => {
     const document = { _id: 'kinds', size: '3', stock: '5', tags: 'a,b', place: { shelf: '7', room: 'A' } };
 
     await site.send('mutation ($document: JSON!) { upsert(collection: "parts", document: $document) { __typename } }', {
@@ -99,7 +99,7 @@ describe('a write', () => {
     });
   });
 
-  it('D35: is refused if a value stays unfit, and names its field', async () => {
+  it('is refused if a value stays unfit, and names its field', async () => {
     await site.store('parts', { _id: 'unfit', size: 1 });
 
     for (const size of [true, 0, '0', 'many']) {
@@ -109,7 +109,7 @@ describe('a write', () => {
     expect(await site.read('parts', 'unfit')).toEqual({ size: 1 });
   });
 
-  it('D35: that loses stays as a conflict in the new kind', async () => {
+  it('that loses stays as a conflict in the new kind', async () => {
     const basedOn = await site.store('parts', { _id: 'loser', size: '1' });
     await site.edit('parts', 'loser', { size: 2 });
 
@@ -120,7 +120,7 @@ describe('a write', () => {
     });
   });
 
-  it('D37: is still refused by GraphQL for a misspelt member, and without migrate', async () => {
+  it('is still refused by GraphQL for a misspelt member, and without migrate', async () => {
     const codes = [];
     for (const field of ['upsertPart(part: { place: { shelve: 1 } })', 'upsertPlain1(plain1: { size: "1" })'])
       codes.push((await site.send(`mutation { ${field} { __typename } }`, {})).errors[0]?.extensions.code);
@@ -128,7 +128,7 @@ describe('a write', () => {
     expect(codes).toEqual(['GRAPHQL_VALIDATION_FAILED', 'GRAPHQL_VALIDATION_FAILED']);
   });
 
-  it('D31: is not refused for what the stored document lacks', async () => {
+  it('is not refused for what the stored document lacks', async () => {
     const stored = [{ name: 'secret' }, { number: 'taken' }, { formerly: 'missing' }];
     await site.store('parts', { code: 'taken' }, ...stored.map((fields, at) => ({ _id: `lacks${at}`, ...fields })));
 
@@ -159,7 +159,7 @@ describe('a write', () => {
 });
 
 describe('migrateDocuments', () => {
-  it('D36: changes a document once, if two replicas run it at once, or one twice', async () => {
+  it('changes a document once, if two replicas run it at once, or one twice', async () => {
     await site.store('parts', { _id: 'twice', stock: '5' });
 
     const both = await Promise.all([site.young, site.other].map((at) => site.migrate('parts', ['twice'], at)));
@@ -181,7 +181,7 @@ describe('migrateDocuments', () => {
     expect(await site.read('unguarded', 'second')).toEqual({ contact: 'Bea New', first: 'Bea', last: 'New' });
   });
 
-  it('D31: leaves a conflict to the users if its values would merge', async () => {
+  it('leaves a conflict to the users if its values would merge', async () => {
     const basedOn = await site.store('parts', { _id: 'disputed', tags: 'a' });
     await site.store('parts', { _id: 'disputed', tags: 'b' });
     await site.edit('parts', 'disputed', { tags: null }, { basedOn, writtenAt: 1e12, client: 'c' });
@@ -198,7 +198,7 @@ describe('migrateDocuments', () => {
     expect(errors).toMatchObject([{ extensions: { code: 'FORBIDDEN' } }]);
   });
 
-  it('D36: loses to the writes of a replica that was cut off, and a removal there leaves nothing', async () => {
+  it('loses to the writes of a replica that was cut off, and a removal there leaves nothing', async () => {
     await site.store('parts', { _id: 'cut edit', name: ' a' }, { _id: 'cut removal', name: ' a' });
     site.link.cut();
     const mutation = `mutation { remove(collection: "parts", id: "cut removal") { ids }
@@ -225,7 +225,7 @@ describe('tideline migrate', () => {
     await site.follow(site.young);
   };
 
-  it('D30: names each document that fails, and goes on; a dry run says the same, and writes nothing', async () => {
+  it('names each document that fails, and goes on; a dry run says the same, and writes nothing', async () => {
     await clear('parts');
     const stored = [{ name: 'secret' }, { size: '0' }, { name: 'endless' }, { number: 'n' }, { formerly: 'x' }];
     const documents = [{ code: 'n' }, ...stored, { name: ' a' }];
@@ -250,7 +250,7 @@ describe('tideline migrate', () => {
     expect(await site.read('parts', 'p6')).toEqual({ name: 'a' });
   });
 
-  it('D45: warns of a field that may be stale, and exits with 0', async () => {
+  it('warns of a field that may be stale, and exits with 0', async () => {
     await clear('guarded');
     await site.store('guarded', { _id: 'stale', contact });
     await site.edit('guarded', 'stale', { contact: 'Bea Old' });
@@ -266,7 +266,7 @@ describe('tideline migrate', () => {
   it.each([
     ['consuming', 1],
     ['guarded', 0],
-  ])('D47: for %s, gives %i warning about a cleared field that clients can write', async (people, warnings) => {
+  ])('for %s, gives %i warning about a cleared field that clients can write', async (people, warnings) => {
     await clear(people);
     await site.store(people, ...['a', 'b'].map((_id) => ({ _id, contact })));
 

@@ -128,7 +128,7 @@ describe.each(['command', 'no command'])('after a deploy and %s', (way) => {
     expect(client.status.get().refused.map(({ error }) => error.message)).toEqual([]);
   });
 
-  it.each(Object.entries(edits))('D33, D35: the edit of a field that is %s is kept', async (id, [set, expected]) => {
+  it.each(Object.entries(edits))('the edit of a field that is %s is kept', async (id, [set, expected]) => {
     const before = { _id: `pushed ${id}`, ...stored };
 
     await push({ assumedMasterState: before, newDocumentState: { ...before, ...set } });
@@ -136,19 +136,19 @@ describe.each(['command', 'no command'])('after a deploy and %s', (way) => {
     for (const one of [id, before._id]) expect(await job(one)).toEqual({ ...migrated, ...expected, conflicts: [] });
   });
 
-  it('D37: a value of the former kind arrives as a literal, and in a variable of its type', async () => {
+  it('a value of the former kind arrives as a literal, and in a variable of its type', async () => {
     expect(await job('literal')).toMatchObject({ floor: 4, remarks: 'new' });
     expect(await job('variable')).toMatchObject({ floor: 5 });
   });
 
-  it('D37: such a write counts once, if its answer was lost before the deploy', async () => {
+  it('such a write counts once, if its answer was lost before the deploy', async () => {
     await upsert(replica(a), 'jobs', { _id: 'repeated', floor: 10 });
 
     expect((await repeated(replica(a))).errors).toEqual([]);
     expect(await job('repeated')).toMatchObject({ floor: 10 });
   });
 
-  it('M38: a removal takes the job, its dependents, and what was filled in', async () => {
+  it('a removal takes the job, its dependents, and what was filled in', async () => {
     const before = { _id: 'pushed removed', ...stored };
 
     await push({ assumedMasterState: before, newDocumentState: { ...before, _deleted: true } });
@@ -159,7 +159,7 @@ describe.each(['command', 'no command'])('after a deploy and %s', (way) => {
     }
   });
 
-  it('M38: a removed field stays removed', async () => {
+  it('a removed field stays removed', async () => {
     expect(await job('without title')).toEqual({ ...migrated, title: null, conflicts: [] });
   });
 

@@ -92,7 +92,7 @@ it('refuses an offline reset that would leave only the sales which its user had 
   expect([refusalsOn(client), await leftOf(hub, 'tea')]).toEqual([['PRECONDITION_FAILED'], 3]);
 });
 
-it('S81: a till at the hub keeps its sale while the deciding spoke is away, and then gets its verdict', async () => {
+it('a till at the hub keeps its sale while the deciding spoke is away, and then gets its verdict', async () => {
   const hub = await openChain();
   await write(hub, create('tea', 'left: 2, store: "east"'));
   const east = await hub.openSpoke('east', { claims: { store: 'east' } });

@@ -54,7 +54,7 @@ it('C50: buyers at two replicas get exactly the stock, and no sale is made twice
   expect([await leftOf(a, 'rush'), await leftOf(b, 'rush')]).toEqual([0, 0]);
 });
 
-it('C51: a sale that has seen a void one runs again, and keeps nothing of it', async () => {
+it('a sale that has seen a void one runs again, and keeps nothing of it', async () => {
   await stock('chained', 'left: 10, note: ""');
   const buy = (server: WorldServer, name: string, amount: number) =>
     write(server, `buy(id: "chained", name: "${name}", amount: ${amount})`);
@@ -96,7 +96,7 @@ it('names the field and the remedy', async () => {
   );
 });
 
-describe('C52: refuses a result below the minimum, and writes nothing', () => {
+describe('refuses a result below the minimum, and writes nothing', () => {
   beforeAll(() => stock('it', 'left: 1, sizes: { s: 1 }, shelf: { boxes: 1 }, note: "first"'));
 
   it.each([
@@ -169,7 +169,7 @@ it.each([
   expect([outcome, await leftOf(a, id)]).toEqual(['ok', id === 'a reset' ? 0 : undefined]);
 });
 
-it('C52: refuses the undo of a delivery that is sold, and takes that of the sale', async () => {
+it('refuses the undo of a delivery that is sold, and takes that of the sale', async () => {
   await stock('undone', 'left: 0');
   await write(a, add('undone', 2));
   await write(a, add('undone', -1));
@@ -181,7 +181,7 @@ it('C52: refuses the undo of a delivery that is sold, and takes that of the sale
   expect(await leftOf(a, 'undone')).toBe(0);
 });
 
-it('S50: an operator cannot apply a refused sale of stock that is gone', async () => {
+it('an operator cannot apply a refused sale of stock that is gone', async () => {
   await using hub = await openChain();
   await write(hub, create('gone', 'left: 1'));
   const writes = JSON.stringify([

@@ -89,7 +89,7 @@ function watchDebts({ name, tideline }: WorldServer, debts: string[]): void {
 }
 
 it.each(Array.from({ length: scaled(2) }, (_, index) => seed * 1_000 + index))(
-  'C50, S80: no site ever shows less than the minimum, and the stock adds up (seed %i)',
+  'C50: no site ever shows less than the minimum, and the stock adds up (seed %i)',
   async (seed) => {
     allowLoggedError('is cut off from its site; this spoke keeps trying');
     await using world = await World.open({ seed });

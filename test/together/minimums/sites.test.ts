@@ -39,7 +39,7 @@ async function cut(shop: Shop): Promise<AsyncDisposable> {
 const everywhere = (id: string) => Promise.all([hub, east, office].map((site) => leftOf(site, id)));
 const handOver = (sites: string) => write(hub, `handOverKeys(${sites})`);
 
-it('S80: the hub appoints the spoke whose scope fixes the documents', async () => {
+it('the hub appoints the spoke whose scope fixes the documents', async () => {
   const data = await run(hub, '{ replica { deciders { collection fields fixed spoke } } }');
 
   const fields = ['left', 'sizes.*', 'shelf.boxes'];
@@ -58,7 +58,7 @@ it('grants other sites decimal amounts down to exactly the minimum', async () =>
   expect(await everywhere('decimal')).toEqual([0, 0, 0]);
 });
 
-it('S80: a cut-off spoke sells its stock, while other sites refuse a decrement for now and take an increment', async () => {
+it('a cut-off spoke sells its stock, while other sites refuse a decrement for now and take an increment', async () => {
   await stock('cut', 5);
   {
     await using _ = await cut(east);
@@ -78,7 +78,7 @@ it('S80: a cut-off spoke sells its stock, while other sites refuse a decrement f
 it.each([
   ['a spoke', 'store: "east"'],
   ['the hub', 'store: "web"'],
-])('S81, S82: all sites sell exactly the stock that %s decides', async (id, fields) => {
+])('all sites sell exactly the stock that %s decides', async (id, fields) => {
   await stock(id, 20, fields);
   const sellers = [...hub.replicas, office, ...(id === 'a spoke' ? east.replicas : [office, office])];
 
@@ -90,7 +90,7 @@ it.each([
   expect([view.count('__keyRequests'), view.count('__keyAnswers')]).toEqual([0, 0]);
 });
 
-it('S81: a site that lacks an increment of the decider sells all the same', async () => {
+it('a site that lacks an increment of the decider sells all the same', async () => {
   await stock('late', 0);
   east.line.delay(500);
   await write(east, add('late', 1));
@@ -102,7 +102,7 @@ it('S81: a site that lacks an increment of the decider sells all the same', asyn
   expect(await everywhere('late')).toEqual([0, 0, 0]);
 });
 
-it('S82: a spoke that is cut off after a grant sells all but the granted amount', async () => {
+it('a spoke that is cut off after a grant sells all but the granted amount', async () => {
   await stock('granted', 3);
   east.line.delay(500);
   const sale = write(hub, add('granted', -2));
@@ -120,7 +120,7 @@ it.each([
   ['a reset', generic('a reset', 'remove: { path: "left" }')],
   ['a removal', 'removeItem(id: "a removal") { __typename }'],
   ['a move', edit('a move', 'set: { store: "west" }')],
-])('S83: %s waits for the decider, and then sees all its sales', async (id, change) => {
+])('%s waits for the decider, and then sees all its sales', async (id, change) => {
   await stock(id, 5);
   {
     await using _ = await cut(east);
@@ -134,7 +134,7 @@ it.each([
   expect(await leftOf(hub, id)).toBe({ 'a reset': 0, 'a move': 2 }[id]);
 });
 
-it('S83: a spoke gives a document away while it is cut off, and the next one sells the rest', async () => {
+it('a spoke gives a document away while it is cut off, and the next one sells the rest', async () => {
   await stock('given', 3);
   {
     await using _ = await cut(east);
@@ -145,7 +145,7 @@ it('S83: a spoke gives a document away while it is cut off, and the next one sel
   expect(await rush([west], 'given', 3)).toEqual({ ok: 2, PRECONDITION_FAILED: 1 });
 });
 
-it('S83: without the decider, the hub saves a form with the same store, and creates an item under a new id', async () => {
+it('without the decider, the hub saves a form with the same store, and creates an item under a new id', async () => {
   await stock('form', 3);
   await using _ = await cut(east);
 
@@ -156,13 +156,13 @@ it('S83: without the decider, the hub saves a form with the same store, and crea
   expect(await write(hub, create('chosen', 'store: "east", left: 9'))).toBe('STORE_UNAVAILABLE');
 });
 
-it('S82: a document of the part that the spoke does not hold is sold through that spoke', async () => {
+it('a document of the part that the spoke does not hold is sold through that spoke', async () => {
   await stock('archived', 3, 'store: "east", archived: true');
 
   expect(await rush([hub, office], 'archived', 2)).toEqual({ ok: 3, PRECONDITION_FAILED: 1 });
 });
 
-it('S45: no site sells during a hand-over, and the next decider has all sales of the former', async () => {
+it('no site sells during a hand-over, and the next decider has all sales of the former', async () => {
   await stock('handed', 4);
   {
     await using _ = await cut(east);
@@ -196,7 +196,7 @@ it('the sale of the last item is answered again at another site, and not refused
   expect(await everywhere('repeated')).toEqual([0, 0, 0]);
 });
 
-it('S84: a delivery that ran at two sites never shows twice at its decider, whenever the second run begins', async () => {
+it('a delivery that ran at two sites never shows twice at its decider, whenever the second run begins', async () => {
   const shown = new Set<number>();
   using _ = watch(east.tideline.replica, ['items'], (changes = []) => {
     for (const { after } of changes) shown.add(countAt(after?.state, ['left']));

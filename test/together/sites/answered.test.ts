@@ -19,7 +19,7 @@ function idsAt({ tideline }: FirstReplica, collection: string) {
   return Array.from(view.all(collection), ({ id }) => id).sort();
 }
 
-it('S7, S33: a sale stays although its booking has expired, was removed or has gone to another store', async () => {
+it('S7: a sale stays although its booking has expired, was removed or has gone to another store', async () => {
   const two = { replicas: 2 };
   const hub = await openHeadOffice(two);
   const bookings = ['expired', 'moved', 'removed'];
@@ -48,7 +48,7 @@ it('S7, S33: a sale stays although its booking has expired, was removed or has g
   expect([await hub.admin.refused(), idsAt(hub, 'comments')]).toEqual([[], bookings.map((id) => `${id}Line`)]);
 });
 
-it('S35: the hub removes the dependents that a spoke lacked, in parts, and keeps one that was written later', async () => {
+it('the hub removes the dependents that a spoke lacked, in parts, and keeps one that was written later', async () => {
   using _ = lowered({ cascadeDocuments: 2 });
   const hub = await openHeadOffice({ replicas: 2 });
   const far = ['a', 'b', 'c', 'd', 'e'].map((id) => comment(id, 't', 'west')).join(' ');
@@ -66,7 +66,7 @@ it('S35: the hub removes the dependents that a spoke lacked, in parts, and keeps
   expect([idsAt(west, 'comments'), idsAt(hub, '__cascades')]).toEqual([['later', 'other'], []]);
 });
 
-it('S33: the hub forgets a departure a week after its slowest spoke has heard of it', async () => {
+it('the hub forgets a departure a week after its slowest spoke has heard of it', async () => {
   const hub = await openHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t')} ${task('u')}`);
   await hub.admin.write(`a: ${edit('t', 'set: { store: "west" }')} b: ${edit('u', 'set: { text: "stays" }')}`);

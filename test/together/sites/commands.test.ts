@@ -47,7 +47,7 @@ it('S7: an import at a spoke reaches the hub, but not past the scope, and an exp
   expect(await hub.admin.read('tasks', 'in', spoke.tideline.replica.token)).toMatchObject({ number: 7, votes: 3 });
 });
 
-it('S14: a restored spoke sends what it had not, counts nothing twice, and gets its later writes back', async () => {
+it('a restored spoke sends what it had not, counts nothing twice, and gets its later writes back', async () => {
   await using folder = await temporaryFolder();
   await using hub = await openRealHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t')}`);

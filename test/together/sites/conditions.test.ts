@@ -19,7 +19,7 @@ async function reconnect(): Promise<void> {
   await settled();
 }
 
-it('S8, S31: a retry at a second site is no refused write, although both sites have numbered its task', async () => {
+it('a retry at a second site is no refused write, although both sites have numbered its task', async () => {
   await reconnect();
   east.line.cut();
   await hub.admin.write('handOverKeys(from: "east", force: true)');
@@ -33,7 +33,7 @@ it('S8, S31: a retry at a second site is no refused write, although both sites h
     expect([await site.ann.query(query), await site.admin.refused()]).toEqual([{ tasks: { totalCount: 1 } }, []]);
 });
 
-it('S31: a write of the spoke that comes back from the hub is no change for `ifUnchangedSince`', async () => {
+it('a write of the spoke that comes back from the hub is no change for `ifUnchangedSince`', async () => {
   await east.ann.write(task('voted'));
   await reconnect();
   east.line.cut();

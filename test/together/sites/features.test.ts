@@ -1,4 +1,6 @@
-/** The features of a server at linked sites, for members under a rule through references. Two sites have two replicas. */
+/**
+ * The features of a server at linked sites, for members under a rule through references. Two sites have two replicas.
+ */
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { lowered } from '../../simulation/sites/limits.ts';
 import type { Shop } from '../../world/hub.ts';
@@ -45,7 +47,7 @@ describe('reading', () => {
       expect((await outsider.query(query, ofHub)).bySearch.nodes).toEqual([]);
   });
 
-  it('S17, S18: documents enter and leave a live query, which resumes at its site and begins anew at another', async () => {
+  it('documents enter and leave a live query, which resumes at its site and begins anew at another', async () => {
     const live = (after?: string) =>
       `tasks(where: { title: { eq: "live" } }, after: ${JSON.stringify(after ?? null)}) { token initial nodes { _id } removed { _id reason } }`;
     const next = await east.ann.subscribe(live());
@@ -67,7 +69,7 @@ describe('reading', () => {
     expect(await (await hub.ann.subscribe(live(token)))()).toMatchObject({ initial: true, nodes: [{ _id: 'moves' }] });
   });
 
-  it('S17: a seat that the hub takes away hides tasks at the spoke, live and in `changes`', async () => {
+  it('a seat that the hub takes away hides tasks at the spoke, live and in `changes`', async () => {
     const changes = async (at: typeof east.ann, after?: string) => {
       const fields = 'initial token documents { _id } removed { _id }';
       return (await at.query(`{ changes(collection: "tasks", after: ${JSON.stringify(after ?? null)}) { ${fields} } }`))
@@ -91,7 +93,7 @@ describe('reading', () => {
     expect(await changes(hub.ann, token)).toMatchObject({ initial: true });
   });
 
-  it('S13, S18: a large refresh is one live event, and a query sees all of it or nothing', async () => {
+  it('a large refresh is one live event, and a query sees all of it or nothing', async () => {
     using _ = lowered({ refreshDocuments: 3 });
     const ids = Array.from({ length: 20 }, (_, index) => `large${index}`);
     await hub.bob.write(ids.map((id) => task(id)).join(' '));
@@ -108,7 +110,7 @@ describe('reading', () => {
     expect([[...counts], await next()]).toEqual([[0, 20], { totalCount: 20 }]);
   });
 
-  it('S30: `transactions` and sinks get what a refresh changed, once, and nothing that rules hide', async () => {
+  it('`transactions` and sinks get what a refresh changed, once, and nothing that rules hide', async () => {
     const stream = (after: string) =>
       `transactions(collections: ["tasks"], after: "${after}") { changes { _id kind paths } }`;
     await reconnect();
@@ -168,7 +170,7 @@ describe('writing', () => {
     for (const { ann } of [hub, east]) expect(await ann.unsettled('tasks')).not.toContain('merged');
   });
 
-  it('S17: a removal at a spoke takes its dependents, and leaves of a concurrent edit a remnant that no member sees', async () => {
+  it('a removal at a spoke takes its dependents, and leaves of a concurrent edit a remnant that no member sees', async () => {
     const comment = (id: string, store: string) =>
       `${id}: upsertComment(comment: { _id: "${id}", store: "${store}", task: "gone" }) { __typename }`;
     await hub.bob.write(`${task('gone')} ${comment('near', 'east')} ${comment('far', 'north')}`);
@@ -193,7 +195,7 @@ describe('writing', () => {
     expect(await left()).toEqual({ comments: { nodes: [] } });
   });
 
-  it('S8: a retry with its key counts once, at whichever sites it arrives', async () => {
+  it('a retry with its key counts once, at whichever sites it arrives', async () => {
     await hub.bob.write(task('keyed'));
     await reconnect();
     east.line.cut();
@@ -241,7 +243,7 @@ describe('writing', () => {
     expect((await east.ann.send(rename, offline)).outcome).toBe('ok');
   });
 
-  it('S31: a shop numbers its own tasks while it is cut off, and leaves other unique values to the hub', async () => {
+  it('a shop numbers its own tasks while it is cut off, and leaves other unique values to the hub', async () => {
     const numberOf = async (at: typeof east.ann, id: string) => (await at.read('tasks', id)).number;
     await hub.bob.write(task('n1', 'title: "n", code: "taken"'));
     await reconnect();
@@ -266,7 +268,7 @@ describe('writing', () => {
     for (const [index, id] of ['n2', 'n3', 'n4'].entries()) expect(await numberOf(hub.bob, id)).toBe(first + index + 1);
   });
 
-  it('S31: `ifUnchangedSince` takes only tokens of its own site, and sees the writes that came from others', async () => {
+  it('`ifUnchangedSince` takes only tokens of its own site, and sees the writes that came from others', async () => {
     const token = await east.ann.write(task('checked'));
     const rename = (since: string) => edit('checked', `set: { title: "new" }, ifUnchangedSince: "${since}"`);
     await reconnect();
@@ -295,7 +297,7 @@ describe('writing', () => {
       });
   });
 
-  it('S17: `evict` hides a document at one replica, until a write of another site touches it', async () => {
+  it('`evict` hides a document at one replica, until a write of another site touches it', async () => {
     await hub.bob.write(task('evicted'));
     await reconnect();
 
@@ -311,7 +313,7 @@ describe('writing', () => {
   });
 });
 
-describe('S32: jobs', () => {
+describe('jobs', () => {
   it('run at the hub alone, unless they say otherwise', async () => {
     const jobsAt = async ({ admin }: typeof hub | typeof east) => {
       const { drafts } = await admin.query('{ drafts(where: { job: { exists: true } }) { nodes { job } } }');

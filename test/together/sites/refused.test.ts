@@ -60,7 +60,7 @@ const toNote = (...operations: object[]) => [{ collection: 'notes', id: 'n', ope
 const comment = (id: string, store: string, task: string) =>
   `${id}: upsertComment(comment: { _id: "${id}", store: "${store}", task: "${task}" }) { __typename }`;
 
-it('S50: gives both sites what a member had written, and keeps what was written later', async () => {
+it('gives both sites what a member had written, and keeps what was written later', async () => {
   const hub = await openHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t', 'title: "t", labels: ["old", "kept"], text: "x"')} ${task('gone')}
     ${comment('taken', 'west', 't')} ${comment('far', 'west', 'gone')}`);
@@ -101,7 +101,7 @@ it('S50: gives both sites what a member had written, and keeps what was written 
   expect(await hub.ann.history('sale')).toMatchObject([[expect.any(String), 'ann', expect.any(String)]]);
 });
 
-it('S50: applies the records of release 0.1.0 in their order, and each once, at two replicas at a time', async () => {
+it('applies the records of release 0.1.0 in their order, and each once, at two replicas at a time', async () => {
   const hub = await openHeadOffice({ replicas: 2 });
   const longKey = 'k'.repeat(documentLimits.keypathCharacters + 1);
   await storeReleased(
@@ -140,7 +140,7 @@ it('S50: applies the records of release 0.1.0 in their order, and each once, at 
   });
 });
 
-it('S50: stops at a write that cannot be applied, and keeps it with those after it', async () => {
+it('stops at a write that cannot be applied, and keeps it with those after it', async () => {
   const hub = await openHeadOffice();
   const count = toNote({ kind: 'increment', path: 'count', by: 1 });
   const forged = [{ collection: '__endedSessions', id: 'bob', operations: [{ kind: 'makeMap', path: '' }] }];

@@ -37,7 +37,7 @@ const dismissal = 'removeSeat(id: "red-eve") { __typename }';
 const takeBack = 'takeBackCopies(spoke: "east")';
 const noTasks = { tasks: { totalCount: 0 } };
 
-it('S37, S38: a removed member reads nothing at the shop, which names the seat until the hub removes it again', async () => {
+it('S37: a removed member reads nothing at the shop, which names the seat until the hub removes it again', async () => {
   allowLoggedError('the hub lacks writes that this spoke has received from it');
   allowLoggedError('the hub has documents or values again that were removed or moved away');
   const { hub, spoke, link } = await restoredAfter(({ admin }) =>
@@ -59,7 +59,7 @@ it('S37, S38: a removed member reads nothing at the shop, which names the seat u
     });
 });
 
-it('S15, S38: ended sessions stay ended at the shop, and the hub gets them back', async () => {
+it('S15: ended sessions stay ended at the shop, and the hub gets them back', async () => {
   allowLoggedError('the hub lacks writes');
   const { hub, spoke, link } = await restoredAfter(({ admin }) => admin.write('endSessions(subject: "bob")'));
 
@@ -70,7 +70,7 @@ it('S15, S38: ended sessions stay ended at the shop, and the hub gets them back'
   expect((await spoke.bob.send('__typename')).outcome).toBe('UNAUTHENTICATED');
 });
 
-it('S38: the hub takes back what it had created, with the sales that the shop made on it', async () => {
+it('the hub takes back what it had created, with the sales that the shop made on it', async () => {
   allowLoggedError('the hub lacks writes');
   const { hub, spoke, link } = await restoredAfter(async ({ admin }, { ann }) => {
     const token = await admin.write(
@@ -92,7 +92,7 @@ it('S38: the hub takes back what it had created, with the sales that the shop ma
   expect([await hub.ann.read('tasks', 'next'), await hub.admin.refused()]).toMatchObject([{ number: 4 }, []]);
 });
 
-it('S21, S38: the hub takes back a lost document with the file that the shop had fetched', async () => {
+it('S21: the hub takes back a lost document with the file that the shop had fetched', async () => {
   allowLoggedError('the hub lacks writes');
   const hub = await withPeople(await openShops());
   const backup = await hub.site.backup();

@@ -9,7 +9,7 @@ import { person } from '../../uploads/people.ts';
 import { billing, finding, guide, sale, tip, undoing } from './sales.ts';
 import { type People, settings, withPeople } from './site.ts';
 
-it('H32: a mistake at a spoke is mended at the hub by the guide, with lines, tip, file and cascades, and a sink counts no sale twice', async () => {
+it('a mistake at a spoke is mended at the hub by the guide, with lines, tip, file and cascades, and a sink counts no sale twice', async () => {
   vi.stubEnv('ADMIN_SECRET', adminSecret);
   const system = { processorTime: () => 0 };
   await using hub = await withPeople(await openHub({ environment: settings, system }));

@@ -115,7 +115,7 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
       await mend(id, 1);
     }
     await expectTwins();
-    // H38
+    // A removal that had not seen the mistake does not block its undo.
     for (const transaction of madeOffline) {
       const { data } = await (at === 'the hub' ? far : near).admin.send(undoOf(transaction));
       for (const { id, path } of data.undo.skipped)

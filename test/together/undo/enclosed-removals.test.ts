@@ -1,4 +1,6 @@
-/** Two documents get the same offline removal and its undo. In one, the removal falls between a mistake and its undo. */
+/**
+ * Two documents get the same offline removal and its undo. In one, the removal falls between a mistake and its undo.
+ */
 import { beforeEach, expect, it } from 'vitest';
 import { openWorld } from '../../world/present.ts';
 import { remove, upsert } from '../earlier/site.ts';
@@ -10,7 +12,7 @@ beforeEach(openWorld);
 it.each([
   { collection: 'tasks', type: 'Task', text: 'text', set: 'labels', count: 'votes', more: 'team: "red", title: "t"' },
   { collection: 'orders', type: 'Order', text: 'store', set: 'tags', count: 'tip', more: 'cents: 1' },
-])("H38: a member's removal from $collection, and its undo, pass over an undone mistake", async (names) => {
+])("a member's removal from $collection, and its undo, pass over an undone mistake", async (names) => {
   const { collection, type, text, set, count, more } = names;
   const sides = await openReplicas();
   const { near, far } = sides;

@@ -9,7 +9,7 @@ import { system } from '../erasure/site.ts';
 import { settings, withPeople } from './site.ts';
 import { change, removal } from './two-sides.ts';
 
-it.each(['before', 'after'])('H36: no keypath stays of a removal that arrives %s the erasure', async (order) => {
+it.each(['before', 'after'])('no keypath stays of a removal that arrives %s the erasure', async (order) => {
   await using redis = await startRedisWithLog();
   await using link = await startProxy(redis);
   const open = async (REPLICA_ID: string, port: number) =>

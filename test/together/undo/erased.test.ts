@@ -11,7 +11,7 @@ beforeEach(openWorld);
 it.each([
   ['erase', 'undo'],
   ['undo', 'erase'],
-] as const)('X14: a task stays away if the log gets %s, and then an %s that had not seen it', async (first, second) => {
+] as const)('a task stays away if the log gets %s, and then an %s that had not seen it', async (first, second) => {
   using _ = vi.spyOn(ErasureJob.prototype, 'run').mockResolvedValue();
   const { near: a, far: b } = await openReplicas();
   await a.ann.did(`${task('u')} ${upsert('comments', '_id: "c", task: "t", user: "ann"')}`);

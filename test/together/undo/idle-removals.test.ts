@@ -19,7 +19,7 @@ import {
 
 beforeEach(openWorld);
 
-describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
+describe.each(Object.entries(layouts))('a removal at %s', (at, open) => {
   async function openCut() {
     const sides = await open();
     const { near, far, link } = sides;
@@ -38,7 +38,7 @@ describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
     return { ...sides, shown, whole: [await near.admin.read('orders', 'o'), await near.admin.read('lines', 'l')] };
   }
 
-  it('that changed no value has an undo which the other side can read (H21)', async () => {
+  it('that changed no value has an undo which the other side can read', async () => {
     const { far, shown, whole } = await openCut();
     const idle = await far.bob.did(unset('receipt')('o'));
     await shown();
@@ -83,7 +83,7 @@ describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
 });
 
 it.each(['first', 'second'])(
-  'H36: a document that two spokes removed needs both undos, the %s one first',
+  'a document that two spokes removed needs both undos, the %s one first',
   async (leader) => {
     const sides = await openLinked();
     const { near, far } = sides;
@@ -113,51 +113,48 @@ it.each(['first', 'second'])(
   },
 );
 
-describe.each(['a spoke', 'the hub'] as const)(
-  "H37: a device's removal at %s, with the undo at the other site",
-  (at) => {
-    const mistakes = [change('set: { cents: 9, tags: ["x"] }'), change('discard: { tags: ["a"] }'), unset('tip')];
-    const removals = [
-      ...['cents', 'tags', 'tip'].map(unset),
-      change('discard: { tags: ["a"] }'),
-      change('set: { tags: ["o"] }'),
-    ];
+describe.each(['a spoke', 'the hub'] as const)("a device's removal at %s, with the undo at the other site", (at) => {
+  const mistakes = [change('set: { cents: 9, tags: ["x"] }'), change('discard: { tags: ["a"] }'), unset('tip')];
+  const removals = [
+    ...['cents', 'tags', 'tip'].map(unset),
+    change('discard: { tags: ["a"] }'),
+    change('set: { tags: ["o"] }'),
+  ];
 
-    it.each(['nothing', 'an undo', 'unseen work', 'own work', 'many versions'])('counts after %s', async (past) => {
-      const sides = await layouts[at]();
-      const { near, far, link } = sides;
-      const cases = mistakes.flatMap((mistake, a) => removals.map((late, b) => ({ id: `${a}${b}`, mistake, late })));
-      const all = (write: Write) =>
-        cases.map(({ id }) => `a${id}: ${write(id)} b${id}: ${write(`${id} twin`)}`).join(' ');
-      await near.bob.did(all(sale));
-      await near.bob.did(all(tip(3)));
-      if (past === 'an undo') await near.ann.undo(await near.ann.did(all(removal)));
-      await reach(near, far);
-      const offline = { basedOn: await far.bob.write(sale('seen')), client: 'phone' };
-      const work = all(change('set: { cents: 2 }, add: { tags: ["c"] }'));
-      if (past === 'unseen work') await far.ann.did(`${work} ${all(tip(20)).replaceAll(/\b([ab]\d\d):/g, 'c$1:')}`);
-      if (past === 'own work') await far.bob.did(work, offline);
-      await reach(far, near);
-      const mistake = await near.ann.did(cases.map(({ id, mistake }) => `m${id}: ${mistake(id)}`).join(' '));
-      await reach(near, far);
-      link.cut();
-      for (let count = 0; past === 'many versions' && count < 40; count++)
-        await far.ann.did(all(change('set: { store: "7" }')));
-      for (const { id, late } of cases) await far.bob.did(`a: ${late(id)} b: ${late(`${id} twin`)}`, offline);
-      await near.ann.undo(mistake);
+  it.each(['nothing', 'an undo', 'unseen work', 'own work', 'many versions'])('counts after %s', async (past) => {
+    const sides = await layouts[at]();
+    const { near, far, link } = sides;
+    const cases = mistakes.flatMap((mistake, a) => removals.map((late, b) => ({ id: `${a}${b}`, mistake, late })));
+    const all = (write: Write) =>
+      cases.map(({ id }) => `a${id}: ${write(id)} b${id}: ${write(`${id} twin`)}`).join(' ');
+    await near.bob.did(all(sale));
+    await near.bob.did(all(tip(3)));
+    if (past === 'an undo') await near.ann.undo(await near.ann.did(all(removal)));
+    await reach(near, far);
+    const offline = { basedOn: await far.bob.write(sale('seen')), client: 'phone' };
+    const work = all(change('set: { cents: 2 }, add: { tags: ["c"] }'));
+    if (past === 'unseen work') await far.ann.did(`${work} ${all(tip(20)).replaceAll(/\b([ab]\d\d):/g, 'c$1:')}`);
+    if (past === 'own work') await far.bob.did(work, offline);
+    await reach(far, near);
+    const mistake = await near.ann.did(cases.map(({ id, mistake }) => `m${id}: ${mistake(id)}`).join(' '));
+    await reach(near, far);
+    link.cut();
+    for (let count = 0; past === 'many versions' && count < 40; count++)
+      await far.ann.did(all(change('set: { store: "7" }')));
+    for (const { id, late } of cases) await far.bob.did(`a: ${late(id)} b: ${late(`${id} twin`)}`, offline);
+    await near.ann.undo(mistake);
 
-      link.heal();
+    link.heal();
 
-      await completions(sides);
-      for (const { id, mistake, late } of cases)
-        expect
-          .soft(await far.admin.read('orders', id), `${mistake(id)} ${late(id)}`)
-          .toEqual({ ...(await far.admin.read('orders', `${id} twin`)), _id: id });
-    });
-  },
-);
+    await completions(sides);
+    for (const { id, mistake, late } of cases)
+      expect
+        .soft(await far.admin.read('orders', id), `${mistake(id)} ${late(id)}`)
+        .toEqual({ ...(await far.admin.read('orders', `${id} twin`)), _id: id });
+  });
+});
 
-it.each(['token', 'time'])("H37: a member's offline removal takes the replaced value that its %s shows", async (by) => {
+it.each(['token', 'time'])("a member's offline removal takes the replaced value that its %s shows", async (by) => {
   const sides = await openReplicas();
   const { near, far } = sides;
   const writtenAt = Date.now();
@@ -179,7 +176,7 @@ it.each(['token', 'time'])("H37: a member's offline removal takes the replaced v
 });
 
 it.each(['discard: { labels: ["a", "b"] }', 'remove: [labels]'])(
-  "H37: a member's removal is a later write after %s",
+  "a member's removal is a later write after %s",
   async (changes) => {
     const { ann, bob } = await openApp();
     const mistake = await ann.did(edit(changes));
@@ -194,7 +191,7 @@ it.each(['discard: { labels: ["a", "b"] }', 'remove: [labels]'])(
   },
 );
 
-it("H36: a member's second removal holds up the undo of the first, and shows in no page of history", async () => {
+it("a member's second removal holds up the undo of the first, and shows in no page of history", async () => {
   const { near, far, link } = await openReplicas();
   const kinds = async ({ post }: People['ann'], id = 'id: "t"') => {
     const { data } = await post('graphql', { query: `{ history(collection: "tasks", ${id}) { nodes { kind } } }` });
@@ -215,7 +212,7 @@ it("H36: a member's second removal holds up the undo of the first, and shows in 
   expect(await near.admin.all('tasks', 'comments')).toEqual(whole);
 });
 
-it("H37: a spoke's removal of a value that is gone is a later write at the hub", async () => {
+it("a spoke's removal of a value that is gone is a later write at the hub", async () => {
   const { near, far } = await openLinked();
   await near.bob.did(sale('o'));
   const mistake = await near.ann.did(unset('cents')('o'));

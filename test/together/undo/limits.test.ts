@@ -11,7 +11,7 @@ import { clientAt, openApp, openEmpty, undoOf } from './site.ts';
 
 beforeEach(openWorld);
 
-it('H34: reads few versions for each undo in a loop of creation and removal, also a second time', async () => {
+it('reads few versions for each undo in a loop of creation and removal, also a second time', async () => {
   const { admin } = await openEmpty();
   const loop = [upsert('things', '_id: "x", a: 1'), upsert('things', '_id: "x", a: 2'), remove('things', 'x')];
   const made: string[] = [];
@@ -24,7 +24,7 @@ it('H34: reads few versions for each undo in a loop of creation and removal, als
   expect(reads.mock.calls.length).toBeLessThan(6 * made.length);
 });
 
-it.each(['text', 'title'])('H34: reads few versions for each undo of a title, with a conflict in %s', async (field) => {
+it.each(['text', 'title'])('reads few versions for each undo of a title, with a conflict in %s', async (field) => {
   const { ann, bob, basedOn } = await openApp();
   await bob.did(edit(`set: { ${field}: "of bob" }`), { basedOn, writtenAt: longAgo + 1 });
   await ann.did(edit(`set: { ${field}: "first" }`), { basedOn, writtenAt: longAgo + 2 });

@@ -93,7 +93,7 @@ async function openPlayer(isSpoke = false) {
   };
 }
 
-it('H20, H21: without later writes in effect, each undo and each redo restores exactly what was shown', async () => {
+it('without later writes in effect, each undo and each redo restores exactly what was shown', async () => {
   const play = await openPlayer();
   const property = fc.property(transactions, async (given) => {
     const { made, shown, undo } = await play(given);
@@ -110,7 +110,7 @@ it('H20, H21: without later writes in effect, each undo and each redo restores e
   await fc.assert(property, { seed, numRuns: scaled(60) });
 });
 
-it('H20, H23: an undo changes no later write, and a second undo changes nothing', async () => {
+it('an undo changes no later write, and a second undo changes nothing', async () => {
   const play = await openPlayer();
   const property = fc.property(transactions, async (given) => {
     const {

@@ -25,7 +25,7 @@ async function openLinked() {
   return { hub, spoke, inSync, everything: () => hub.admin.all('orders', 'lines', 'invoices', 'letters') };
 }
 
-it('H22, H25: counts once at two replicas, and keeps the writes that race with it or wait in a journal', async () => {
+it('counts once at two replicas, and keeps the writes that race with it or wait in a journal', async () => {
   const a = await openApp({ replicas: 2 });
   const b = await withPeople(a.site.at(1));
   const mistaken = async () => {
@@ -54,30 +54,27 @@ it('H22, H25: counts once at two replicas, and keeps the writes that race with i
   expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: 'journaled', text: 'first', votes: 1 });
 });
 
-it.each(['at once', 'after its completion'])(
-  'H26, H35: a removal that had not seen an undo is undone %s',
-  async (when) => {
-    const a = await openEmpty({ replicas: 2 });
-    const b = await withPeople(a.site.at(1));
-    await a.ann.did(`${sale('o')} ${tip('o', 1)}`);
-    const mistake = await a.ann.did(tip('o', 5));
-    await b.ann.read('orders', 'p', await a.ann.write(`${sale('p')} ${tip('p', 5)}`));
-    b.cutFromRedis();
-    const { token, extensions } = await b.admin.send(`${remove('orders', 'o')} p: ${remove('orders', 'p')}`);
+it.each(['at once', 'after its completion'])('H35: a removal that had not seen an undo is undone %s', async (when) => {
+  const a = await openEmpty({ replicas: 2 });
+  const b = await withPeople(a.site.at(1));
+  await a.ann.did(`${sale('o')} ${tip('o', 1)}`);
+  const mistake = await a.ann.did(tip('o', 5));
+  await b.ann.read('orders', 'p', await a.ann.write(`${sale('p')} ${tip('p', 5)}`));
+  b.cutFromRedis();
+  const { token, extensions } = await b.admin.send(`${remove('orders', 'o')} p: ${remove('orders', 'p')}`);
 
-    await a.ann.undo(mistake);
-    await a.ann.did(tip('p', -5));
-    b.healRedis();
+  await a.ann.undo(mistake);
+  await a.ann.did(tip('p', -5));
+  b.healRedis();
 
-    expect(await a.admin.read('orders', 'p', token)).toMatchObject({ tip: -5 });
-    if (when !== 'at once') {
-      await settled();
-      expect(await a.admin.unsettled('orders')).toEqual(['p']);
-    }
-    await a.admin.undo(extensions.causality.transaction);
-    expect(await a.admin.read('orders', 'o')).toMatchObject({ cents: 110, tip: 1 });
-  },
-);
+  expect(await a.admin.read('orders', 'p', token)).toMatchObject({ tip: -5 });
+  if (when !== 'at once') {
+    await settled();
+    expect(await a.admin.unsettled('orders')).toEqual(['p']);
+  }
+  await a.admin.undo(extensions.causality.transaction);
+  expect(await a.admin.read('orders', 'o')).toMatchObject({ cents: 110, tip: 1 });
+});
 
 it.each([
   ['hub', 'spoke'],
@@ -100,7 +97,7 @@ it.each([
 });
 
 describe('a mistake at a spoke', () => {
-  it.each(['spoke', 'hub'] as const)("H32: is redone at the %s with the hub's cascades, and undone", async (site) => {
+  it.each(['spoke', 'hub'] as const)("is redone at the %s with the hub's cascades, and undone", async (site) => {
     const { inSync, everything, ...sites } = await openLinked();
     const [{ hub, spoke }, { bob }] = [sites, sites[site]];
     await hub.ann.did(sale('o'));
@@ -119,7 +116,7 @@ describe('a mistake at a spoke', () => {
     }
   });
 
-  it('H32: is mended there by its author, and the hub follows with its cascades', async () => {
+  it('is mended there by its author, and the hub follows with its cascades', async () => {
     const { hub, spoke, inSync, everything } = await openLinked();
     await hub.ann.did(sale('o', `receipt: "${await (await person(hub, 'ann')).uploaded('paid')}"`));
     await hub.admin.did(billing('o'));
@@ -144,7 +141,7 @@ describe('a mistake at a spoke', () => {
     );
   });
 
-  it("H31: counts once if both sites undo it, and takes none of the hub's later work", async () => {
+  it("counts once if both sites undo it, and takes none of the hub's later work", async () => {
     const { hub, spoke, inSync } = await openLinked();
     await spoke.ann.did(`${sale('o')} ${tip('o', 1)}`);
     const [tipped, edited, billed] = [
@@ -170,7 +167,7 @@ describe('a mistake at a spoke', () => {
     expect([view.count('__cascades'), view.count('invoices')]).toEqual([0, 1]);
   });
 
-  it("H31: counts once if the replica that takes the spoke's undo has not yet heard of the hub's", async () => {
+  it("counts once if the replica that takes the spoke's undo has not yet heard of the hub's", async () => {
     const a = await openEmpty({ replicas: 2 });
     const b = await withPeople(a.site.at(1));
     const spoke = await withPeople(await a.openSpoke('store-7', { at: 1 }));
@@ -190,7 +187,7 @@ describe('a mistake at a spoke', () => {
 });
 
 describe('tideline undo', () => {
-  it('H33: takes back what somebody did since a time: one collection, then the rest, then nothing', async () => {
+  it('takes back what somebody did since a time: one collection, then the rest, then nothing', async () => {
     const { url, ann, bob, admin } = await openApp();
     await ann.did(`${sale('o')} ${edit('increment: { votes: 1 }')}`);
     const before = await admin.all('orders', 'lines');
@@ -213,7 +210,7 @@ describe('tideline undo', () => {
     expect(await ann.read()).toMatchObject({ title: 'first', text: 'later', votes: 1 });
   });
 
-  it('H33: stops at --until, which includes its time', async () => {
+  it('stops at --until, which includes its time', async () => {
     const { url, bob, admin } = await openEmpty();
     await bob.did(sale('o'));
     const query = '{ history(collection: "orders", id: "o") { nodes { time } } }';

@@ -18,7 +18,7 @@ import { openApp, task, undoOf, update } from './site.ts';
 beforeEach(openWorld);
 
 describe('fields', () => {
-  it('H20: restores what nobody has written since, even with the same value', async () => {
+  it('restores what nobody has written since, even with the same value', async () => {
     const { ann, bob } = await openApp();
     const mistake = await ann.did(
       edit('set: { title: "x", text: "x" }, add: { labels: ["x"] }, discard: { labels: ["a"] }'),
@@ -34,7 +34,7 @@ describe('fields', () => {
     expect(await ann.read()).toMatchObject({ title: 'first' });
   });
 
-  it('H21, H23: takes an increment back once, whichever member of its lineage is named, and not after a reset', async () => {
+  it('takes an increment back once, whichever member of its lineage is named, and not after a reset', async () => {
     const { ann, bob } = await openApp();
     const mistake = await ann.did(edit('increment: { votes: 5 }'));
     const later = await bob.did(edit('increment: { votes: 2 }'));
@@ -73,7 +73,7 @@ describe('fields', () => {
     expect((await bob.read()).conflicts).toEqual({ title: ['offline', 'second'] });
   });
 
-  it('H34: undoes a long run of writes to one field, also a second time, and reads few versions for each', async () => {
+  it('undoes a long run of writes to one field, also a second time, and reads few versions for each', async () => {
     const { ann, bob } = await openApp();
     const made: string[] = [];
     for (let count = 0; count < 30; count++) {
@@ -117,7 +117,7 @@ describe('fields', () => {
 });
 
 describe('documents', () => {
-  it("H29, H30: a member brings back somebody else's task with all that went with it, and learns only of what they see", async () => {
+  it("a member brings back somebody else's task with all that went with it, and learns only of what they see", async () => {
     const { ann, bob, admin } = await openApp();
     await bob.did(`${task('u', 'follows: "t"')} c: ${upsert('comments', 'task: "t", user: "bob"')} r: ${upsert('reminders', 'task: "t", user: "bob"')}
       upsertReminder(reminder: { user: "bob", about: ["t", "u"] }) { __typename }`);
@@ -136,7 +136,7 @@ describe('documents', () => {
     expect(await shown()).toEqual(without);
   });
 
-  it('H26: brings a document back around an edit that its removal had not seen', async () => {
+  it('brings a document back around an edit that its removal had not seen', async () => {
     const { ann, bob } = await openApp();
     const basedOn = await bob.write(upsert('orders', '_id: "o", store: "7", cents: 1, tip: 3'));
     await bob.did('updateOrder(id: "o", set: { cents: 2 }, increment: { tip: 1 }) { __typename }');
@@ -146,7 +146,7 @@ describe('documents', () => {
     expect(await ann.unsettled('orders')).toEqual([]);
   });
 
-  it('H27: removes a creation, unless others have edited it or referred to it', async () => {
+  it('removes a creation, unless others have edited it or referred to it', async () => {
     const { ann, bob, admin } = await openApp();
     const mistake = await ann.did(
       [task('a'), task('b'), task('c', 'follows: "b"'), task('d'), task('e', 'follows: "d"')].join(' '),
@@ -159,7 +159,7 @@ describe('documents', () => {
     expect(await admin.undo(mistake)).toEqual([0, 'a REFERRED_TO', 'b REFERRED_TO', 'c WRITTEN_SINCE']);
   });
 
-  it('H27: brings back no orphan, no reference to a removed document, and no dependent of a reused id', async () => {
+  it('brings back no orphan, no reference to a removed document, and no dependent of a reused id', async () => {
     const { admin } = await openApp();
     await admin.did(
       `${task('u', 'follows: "t"')} ${['c', 'd'].map((id) => `${id}: ${upsert('comments', `_id: "${id}", task: "t"`)}`)}`,
@@ -173,7 +173,7 @@ describe('documents', () => {
     expect(await admin.undo(second)).toEqual([0, 't WRITTEN_SINCE', 'd TARGET_MISSING']);
   });
 
-  it('H28: removes the updates of a text only from its end', async () => {
+  it('removes the updates of a text only from its end', async () => {
     const { admin } = await openApp();
     const type = (id: string) => admin.did(upsert('edits', `_id: "${id}", text: "t", update: "AAA="`));
     const [first, second] = [await type('a'), await type('b')];
@@ -199,7 +199,7 @@ describe('documents', () => {
 });
 
 describe('refusals', () => {
-  it('H29: is no way around the rules, beforeCommit, or a resolver that wrote as the admin', async () => {
+  it('is no way around the rules, beforeCommit, or a resolver that wrote as the admin', async () => {
     const { ann, bob, admin } = await openApp();
     await admin.did(
       `${upsert('vouchers', '_id: "v", cents: 5')} r: ${upsert('rings', '_id: "r", next: "r"')} p: ${upsert('profiles', '_id: "bob", user: "bob"')}`,
@@ -216,7 +216,7 @@ describe('refusals', () => {
     expect(await bob.undo(await bob.did(remove('profiles', 'bob')))).toBe('FORBIDDEN');
   });
 
-  it("H30: answers alike for an unknown transaction and for somebody else's", async () => {
+  it("answers alike for an unknown transaction and for somebody else's", async () => {
     const { ann, bob } = await openApp();
     const [other, unknown] = [
       await ann.send(undoOf(await bob.did(remove('tasks', 't')))),
@@ -227,7 +227,7 @@ describe('refusals', () => {
     expect((await ann.send('undoDocuments(transaction: "x") { restored }')).outcome).toBe('FORBIDDEN');
   });
 
-  it('H30: names a unique value that was taken meanwhile, unless its document is hidden', async () => {
+  it('names a unique value that was taken meanwhile, unless its document is hidden', async () => {
     const { ann, bob } = await openApp();
     await bob.did(upsert('reminders', 'task: "t", user: "bob", code: "c"'));
     const mistake = await ann.did(remove('tasks', 't'));
@@ -309,7 +309,7 @@ it('tells a sink of an erasure, whatever its role and its filter', async () => {
   expect(events.at(-1)?.changes).toMatchObject([{ id: 'n', kind: 'removed', erased: true, after: null }]);
 });
 
-it('H21: an undone write that changed no value does not hold up the undo of a creation', async () => {
+it('an undone write that changed no value does not hold up the undo of a creation', async () => {
   const { ann } = await openApp();
   const creation = await ann.did(upsert('orders', '_id: "o", cents: 1'));
   const idle = await ann.did(

@@ -124,7 +124,7 @@ it('U7: refuses an equal upload after a delete whose first try may still arrive'
   expect(await store.blobs.size(hash)).toBeUndefined();
 });
 
-it('U5: deletes the parts that a crash left in the bucket after a week, and none of other programs', async () => {
+it('deletes the parts that a crash left in the bucket after a week, and none of other programs', async () => {
   await using store = await open();
   const hash = sha256(patterned(10));
   const own = `${store.prefix}${hash.slice(0, 2)}/${hash}`;
@@ -142,7 +142,7 @@ it('U5: deletes the parts that a crash left in the bucket after a week, and none
   expect(await server.unfinishedKeys()).toEqual([foreign]);
 });
 
-it('U5: prunes its folder while the bucket does not list its parts', async () => {
+it('prunes its folder while the bucket does not list its parts', async () => {
   const address = parseBucketAddress('s3://no-such-bucket', server.environment);
   await using store = await open({ address });
   await (await store.blobs.openPartial(sha256(patterned(10))))[Symbol.asyncDispose]();

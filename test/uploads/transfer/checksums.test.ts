@@ -14,7 +14,7 @@ async function beginFetch() {
   return { simulation, counters: transfer.counters, download: transfer.download(hash, content.length) };
 }
 
-describe('T11: a chunk', () => {
+describe('a chunk', () => {
   it('that was damaged on its way is dropped, and the fetch keeps all others', async () => {
     const { simulation, counters, download } = await beginFetch();
     await simulation.until(() => simulation.sentOf('request').length > 0);

@@ -8,7 +8,7 @@ const sha256 = '';
 const bytesAt = (offset: number, length: number) =>
   Uint8Array.from({ length }, (_, index) => 1 + ((offset + index) % 251));
 
-it('T4: delivers every byte once and in order, in whatever order chunks arrive, and never requests more than the window', async () => {
+it('delivers every byte once and in order, in whatever order chunks arrive, and never requests more than the window', async () => {
   await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 300 }),

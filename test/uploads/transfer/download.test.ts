@@ -39,7 +39,7 @@ describe('a fetch', () => {
     expect(a.transfer.counters).toMatchObject({ bytesFetched: content.length, fetchesCompleted: 1 });
   });
 
-  it('T5: requests chunks from all holders', async () => {
+  it('requests chunks from all holders', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 5 });
     const holders = [await simulation.replica('b', [content]), await simulation.replica('c', [content])];
     const a = await simulation.replica('a');
@@ -57,7 +57,7 @@ describe('a fetch', () => {
     expect(simulation.sent).toEqual([]);
   });
 
-  it('T5: is unavailable as soon as all live peers have said that they lack the bytes', async () => {
+  it('is unavailable as soon as all live peers have said that they lack the bytes', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     await simulation.replica('b');
@@ -67,7 +67,7 @@ describe('a fetch', () => {
     expect(simulation.now - now).toBeLessThan(20);
   });
 
-  it('T5: is unavailable after some questions without an answer', async () => {
+  it('is unavailable after some questions without an answer', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     const { now } = simulation;
@@ -77,7 +77,7 @@ describe('a fetch', () => {
     expect(simulation.now - now).toBe(transferLimits.transferQuestions * transferLimits.locateMilliseconds);
   });
 
-  it('T5: continues with another holder when one goes silent', async () => {
+  it('continues with another holder when one goes silent', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
     await simulation.replica('b', [content]);
     await simulation.replica('c', [content]);
@@ -94,7 +94,7 @@ describe('a fetch', () => {
     expect(asked).toEqual(new Set(['b', 'c']));
   });
 
-  it('T5: continues at once with another holder when one has dropped the bytes', async () => {
+  it('continues at once with another holder when one has dropped the bytes', async () => {
     const simulation = new Simulation(3, { delayMilliseconds: 5 });
     const holders = [await simulation.replica('b', [content]), await simulation.replica('c', [content])];
     const a = await simulation.replica('a');
@@ -109,7 +109,7 @@ describe('a fetch', () => {
     expect(simulation.now - now).toBeLessThan(transferLimits.transferRetryMilliseconds);
   });
 
-  it('T5: survives a temporary absence of the only holder', async () => {
+  it('survives a temporary absence of the only holder', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
     await simulation.replica('b', [content]);
     const a = await simulation.replica('a');
@@ -142,7 +142,7 @@ describe('a fetch', () => {
     expect(received.at(-1)?.downloaded).toBeGreaterThan(0);
   });
 
-  it('T5: does not wait endlessly for a holder that sends nothing', async () => {
+  it('does not wait endlessly for a holder that sends nothing', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     const liar = { from: 'b', kind: 'answer', holdings: [{ sha256: hash, size: content.length }] } as const;
@@ -159,7 +159,7 @@ describe('a fetch', () => {
     expect(download?.progress.status).toBe('UNAVAILABLE');
   });
 
-  it('T5: ignores a holder whose content has another size', async () => {
+  it('ignores a holder whose content has another size', async () => {
     const simulation = new Simulation(1);
     await simulation.replica('b', [content]);
     const a = await simulation.replica('a');
@@ -168,7 +168,7 @@ describe('a fetch', () => {
     expect(simulation.sentOf('request')).toEqual([]);
   });
 
-  it('T6: resumes where it stopped, even in a new process', async () => {
+  it('resumes where it stopped, even in a new process', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
     const b = await simulation.replica('b', [content]);
     const blobs = new MemoryBlobs();
@@ -239,7 +239,7 @@ describe('a fetch', () => {
     }
   });
 
-  it('T8: is joined by requests for the same content, and continues when they leave', async () => {
+  it('is joined by requests for the same content, and continues when they leave', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
     await simulation.replica('b', [content]);
     const a = await simulation.replica('a');
@@ -255,7 +255,7 @@ describe('a fetch', () => {
     expect(a.transfer.counters.bytesFetched).toBe(content.length);
   });
 
-  it('T8: waits for its turn if enough are running, and can be dropped while it waits', async () => {
+  it('waits for its turn if enough are running, and can be dropped while it waits', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
     const contents = Array.from({ length: transferLimits.transfersAtOnce + 2 }, (_, seed) =>
       patterned(chunks(2), seed),
@@ -298,7 +298,7 @@ describe('a fetch', () => {
     expect(await sizeOfPartial()).toBe(0);
   });
 
-  it('T9: counts and drops malformed messages, and chunks that were not requested', async () => {
+  it('counts and drops malformed messages, and chunks that were not requested', async () => {
     const simulation = new Simulation(1);
     await simulation.replica('b', [content]);
     const a = await simulation.replica('a');
@@ -320,7 +320,7 @@ describe('a fetch', () => {
     expect(a.warnings).toEqual(['dropped a malformed message about attachments']);
   });
 
-  it('T5, T6, T7: ends with the right bytes whatever is lost, repeated or reordered, as long as a holder lives', async () => {
+  it('T7: ends with the right bytes whatever is lost, repeated or reordered, as long as a holder lives', async () => {
     await fc.assert(
       fc.property(
         fc.integer(),

@@ -8,7 +8,7 @@ const content = patterned(chunks(20) + 1_000);
 const hash = sha256(content);
 
 describe('what fetches request at once', () => {
-  it('T4: requests no more than the window before the next byte is written', async () => {
+  it('requests no more than the window before the next byte is written', async () => {
     const simulation = new Simulation(1);
     await simulation.replica('b', [content]);
     const a = await simulation.replica('a');
@@ -23,7 +23,7 @@ describe('what fetches request at once', () => {
     expect(simulation.sentOf('request')).toHaveLength(21);
   });
 
-  it('T4: shares the window with the other fetches', async () => {
+  it('shares the window with the other fetches', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
     const contents = [1, 2, 3, 4].map((seed) => patterned(chunks(20), seed));
     await simulation.replica('b', contents);
@@ -38,23 +38,20 @@ describe('what fetches request at once', () => {
     });
   });
 
-  it.each([1, 4])(
-    'T4: pauses between the chunks of %i fetches together while others write to the site',
-    async (count) => {
-      const simulation = new Simulation(1);
-      const contents = Array.from({ length: count }, (_, seed) => patterned(chunks(20), seed));
-      await simulation.replica('b', contents);
-      const a = await simulation.replica('a');
-      const begun = simulation.now;
-      simulation.lastWriteAt = begun;
+  it.each([1, 4])('pauses between the chunks of %i fetches together while others write to the site', async (count) => {
+    const simulation = new Simulation(1);
+    const contents = Array.from({ length: count }, (_, seed) => patterned(chunks(20), seed));
+    await simulation.replica('b', contents);
+    const a = await simulation.replica('a');
+    const begun = simulation.now;
+    simulation.lastWriteAt = begun;
 
-      for (const one of contents) a.transfer.download(sha256(one), one.length);
-      await simulation.until(() => simulation.sentOf('chunk').length >= count + 12);
-      expect(simulation.now - begun).toBeGreaterThanOrEqual(12 * transferLimits.transferPauseMilliseconds);
-    },
-  );
+    for (const one of contents) a.transfer.download(sha256(one), one.length);
+    await simulation.until(() => simulation.sentOf('chunk').length >= count + 12);
+    expect(simulation.now - begun).toBeGreaterThanOrEqual(12 * transferLimits.transferPauseMilliseconds);
+  });
 
-  it('T4: requests one chunk at a time while others write to the site, and a whole window a second later', async () => {
+  it('requests one chunk at a time while others write to the site, and a whole window a second later', async () => {
     const simulation = new Simulation(1);
     await simulation.replica('b', [content]);
     const a = await simulation.replica('a');

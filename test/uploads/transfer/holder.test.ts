@@ -8,7 +8,7 @@ const content = patterned(2_000);
 const hash = sha256(content);
 
 describe('a holder', () => {
-  it('T3: serves a repeated request once, and drops requests beyond its limit', async () => {
+  it('serves a repeated request once, and drops requests beyond its limit', async () => {
     const simulation = new Simulation(1);
     const b = await simulation.replica('b', [content]);
     const ask = (offset: number) =>
@@ -28,7 +28,7 @@ describe('a holder', () => {
     expect(b.transfer.counters.bytesServed).toBe(expected * 10);
   });
 
-  it('T3: answers with what it has if it cannot serve a request', async () => {
+  it('answers with what it has if it cannot serve a request', async () => {
     const simulation = new Simulation(1);
     await simulation.replica('b', [content]);
     const missing = sha256(Uint8Array.of(1));

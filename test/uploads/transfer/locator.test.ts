@@ -8,7 +8,7 @@ const content = patterned(2_000);
 const hash = sha256(content);
 
 describe('the location of a content', () => {
-  it('T1: is asked of all peers, in one message for all questions of a moment, and each answer goes to the asker alone', async () => {
+  it('is asked of all peers, in one message for all questions of a moment, and each answer goes to the asker alone', async () => {
     const simulation = new Simulation(1);
     const b = await simulation.replica('b', [content]);
     const a = await simulation.replica('a');
@@ -44,7 +44,7 @@ describe('the location of a content', () => {
     expect(simulation.sent).toHaveLength(3);
   });
 
-  it('T1: is asked in several messages if there are too many contents for one', async () => {
+  it('is asked in several messages if there are too many contents for one', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     await simulation.replica('b');
@@ -60,7 +60,7 @@ describe('the location of a content', () => {
     ]);
   });
 
-  it('T2: is unknown at once if there are no peers', async () => {
+  it('is unknown at once if there are no peers', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
 
@@ -68,7 +68,7 @@ describe('the location of a content', () => {
     expect(simulation.sent).toEqual([]);
   });
 
-  it('T2: is unknown as soon as every live peer has answered, or after the time limit if one is silent', async () => {
+  it('is unknown as soon as every live peer has answered, or after the time limit if one is silent', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     await simulation.replica('b');
@@ -84,7 +84,7 @@ describe('the location of a content', () => {
     expect(simulation.now - then).toBe(transferLimits.locateMilliseconds);
   });
 
-  it('T2: is cached for a moment if a peer has the content, and then asked again', async () => {
+  it('is cached for a moment if a peer has the content, and then asked again', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     const b = await simulation.replica('b', [content]);
@@ -102,7 +102,7 @@ describe('the location of a content', () => {
     expect(simulation.sentOf('question')).toHaveLength(2);
   });
 
-  it('T2: is known to have changed within a second after the only holder vanished', async () => {
+  it('is known to have changed within a second after the only holder vanished', async () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     await simulation.replica('b', [content]);

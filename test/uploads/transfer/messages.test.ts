@@ -44,7 +44,7 @@ describe('messages between replicas', () => {
     );
   });
 
-  it('have the bytes that docs/internals/transfer.md specifies', () => {
+  it('have the bytes that docs/internals/formats.md specifies', () => {
     const question = encodeMessage({ kind: 'question', from: 'a.x', contents: ['0f'.repeat(32)] });
     const chunk = encodeMessage({
       kind: 'chunk',
@@ -58,7 +58,7 @@ describe('messages between replicas', () => {
     expect(Buffer.from(chunk).toString('hex')).toBe(`010503612e78${'0f'.repeat(32)}0000000000000102076261af7b`);
   });
 
-  it('T9: are decoded, or refused with an error of ours, for arbitrary bytes', async () => {
+  it('are decoded, or refused with an error of ours, for arbitrary bytes', async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(refusalOf(bytes)).toSatisfy(
@@ -68,7 +68,7 @@ describe('messages between replicas', () => {
     );
   });
 
-  it('T9: are refused if any byte is missing, except at the end of a chunk', async () => {
+  it('are refused if any byte is missing, except at the end of a chunk', async () => {
     await fc.assert(
       fc.property(
         message.filter(({ kind }) => kind !== 'chunk'),
@@ -81,7 +81,7 @@ describe('messages between replicas', () => {
     );
   });
 
-  it('T11: are refused if a bit of a chunk is another one, behind its kind', async () => {
+  it('are refused if a bit of a chunk is another one, behind its kind', async () => {
     await fc.assert(
       fc.property(checkedChunk, fc.nat(), fc.nat(7), (sent, place, bit) => {
         const bytes = encodeMessage(sent);
@@ -103,7 +103,7 @@ describe('messages between replicas', () => {
     ['that asks for no bytes', `01030161${'00'.repeat(48)}`, MalformedBytesError],
     ['that asks for too many bytes', `01030161${'00'.repeat(40)}0000000000100000`, MalformedBytesError],
     ['with an offset that no file has', `01040161${'00'.repeat(32)}0020000000000000`, MalformedBytesError],
-  ])('T9: are refused, such as one %s', (_what, hex, error) => {
+  ])('are refused, such as one %s', (_what, hex, error) => {
     expect(refusalOf(Buffer.from(hex, 'hex'))).toBeInstanceOf(error);
   });
 });

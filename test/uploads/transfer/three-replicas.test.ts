@@ -20,7 +20,7 @@ const event = fc.oneof(
   fc.record({ kind: fc.constant('wait'), milliseconds: fc.integer({ min: 1, max: 3_000 }) }),
 );
 
-it('T5, T6, T7: every content that a replica has can be fetched everywhere in the end, byte for byte', async () => {
+it('T7: every content that a replica has can be fetched everywhere in the end, byte for byte', async () => {
   await fc.assert(
     fc.property(
       fc.integer(),

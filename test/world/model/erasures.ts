@@ -13,7 +13,7 @@ const isAfter = (at: number, { sweptAt }: Write): boolean =>
 function covers(past: Past, erasure: Act, fact: Fact): Truth {
   const { write } = fact;
   if (past.saw(erasure.write, write) === yes) return yes;
-  // X4: "A transaction that has seen the tombstone may create a new document with the same id."
+  // "A transaction that has seen the tombstone may create a new document with the same id."
   const saw = past.saw(write, erasure.write);
   if (saw === yes && isAfter(write.at, erasure.write) && fact.document === erasure.document) return no;
   // X5: the commit drops a late write to an erased document, unless the write may be meant to create a new one.
@@ -55,7 +55,7 @@ function isFileErased(end: State, fact: Fact): boolean {
   });
 }
 
-/** device-files.md, V22: "The exception is an added file that no confirmed row has referenced so far." */
+/** A device may keep a file that its user added, as long as no confirmed row has referenced it. */
 function isOnlyAdded({ journal }: Past, { value }: Fact, user: string | undefined): boolean {
   if (user === undefined || journal.addersByFile.get(value) !== user) return false;
   const rows = journal.screens.filter(({ device }) => device === user).flatMap((screen) => [...screen.rows.values()]);

@@ -1,4 +1,4 @@
-/** The verdict on a schedule. docs/internals/world.md says how the model works. */
+/** The verdict on a schedule. docs/internals/testing.md says how the model works. */
 import { droppedAfterErasure, keptAfterErasure } from './erasures.ts';
 import type { Fault, Journal, Screen } from './journal.ts';
 import { isLeafletTitle, judgeShelves } from './library.ts';

@@ -106,7 +106,7 @@ export class Past {
 
   /**
    * An outage of the storage can hold a queued edit back while newer values arrive. The device shows that edit on top
-   * of them, so a further edit of the field does not replace them (W9).
+   * of them, so a further edit of the field does not replace them.
    */
   #mayBeCovered(write: Write, other: Write): boolean {
     const outages = this.journal.outagesByDevice.get(write.device ?? '')?.filter(({ from }) => from <= write.at) ?? [];
@@ -141,7 +141,7 @@ export class Past {
     return changes.length > 0 ? changes.map(({ document }) => document) : [`receipts/${write.number}`];
   }
 
-  /** earlier-writes.md: a write whose token belongs to a lost log "replaces only what its own client wrote before". */
+  /** A write whose token belongs to a lost log replaces only what its own client wrote before. */
   mayHaveLostToken(write: Write): boolean {
     if (!write.queued && !write.isAtSpoke) return false;
     return this.journal.restores.some(({ at, kept }) => !kept.has(write.number) && write.at <= at);

@@ -55,8 +55,8 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
 const tokenWaitMilliseconds = 5_000;
 
 /**
- * device-sync.md, V9: a replica commits a queued write only once it has the version that the device shows. That version
- * may lack a cause which only an answer of the server has shown.
+ * A replica commits a queued write only once it has the version that the device shows (V9). That version may lack a
+ * cause which only an answer of the server has shown.
  */
 function mayPrecede({ journal }: Past, write: Write, cause: Write, screen: Screen): boolean {
   const views = write.queued?.before.views;
@@ -84,7 +84,7 @@ function* judgeOrder(past: Past, screen: Screen, end: Screen): Generator<Fault> 
     const hasRows = cause.changes.every(({ document }) => screen.rows.has(document));
     if (screen.device !== undefined && cause.device === screen.device && !hasRows) continue;
     if (screen.known.has(cause.number)) yield { kind: 'write goes back', text: `drops write ${cause.number}` };
-    // V23: "A mutation waits for its uploads, and unrelated mutations overtake it."
+    // "A mutation waits for its uploads, and unrelated mutations overtake it."
     const mayBePassed = (device: string | undefined) =>
       device === cause.device &&
       writes.some(

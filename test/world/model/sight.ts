@@ -18,7 +18,7 @@ export function includes({ views, contactAt }: Sight, row: Name, write: Write): 
   return write.arrivals.some(({ at }) => at <= contactAt) ? maybe : no;
 }
 
-/** queued-operations.md: a write that arrives within this time was made online. */
+/** A write that arrives within this time was made online. */
 const promptMilliseconds = 2_000;
 
 function isOnlineWrite({ at, queued, arrivals }: Write): boolean {

@@ -12,7 +12,7 @@ export type Moment = Pick<Screen, 'receipts' | 'at'> & Partial<Pick<Screen, 'ask
 
 const findingsByAct = new WeakMap<Act, Truth>();
 
-/** queued-operations.md, V30: a queued update by filter skips a row that was removed before it arrived. */
+/** A queued update by filter skips a row that was removed before it arrived (V30). */
 function findsRow(past: Past, act: Act): Truth {
   const { write, document } = act;
   if (write.form !== 'filter' || !write.queued) return yes;

@@ -128,7 +128,7 @@ export class Judge {
     const kept = counted.filter(([key]) => key.includes(' kept ')).length;
     if (bytes && stored > bytes) this.fault('over budget', `the storage has ${stored} bytes, of ${bytes}`);
     if (!queries) return;
-    // Visits cannot push preloads out, so only the mounted screens may come on top of a budget full of preloads (V68).
+    // Visits cannot push preloads out, so only the mounted screens may come on top of a budget full of preloads.
     const preloaded = counted.filter(([key, value]) => key.includes(' preloaded ') && Object(value).state === 'kept');
     const most = Math.max(queries, Math.min(preloaded.length, queries) + mounted);
     if (kept > most) this.fault('over budget', `the storage has ${kept} queries, of ${most}`);

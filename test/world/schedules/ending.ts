@@ -29,7 +29,7 @@ function difference(one: unknown, other: unknown): string | undefined {
   return `…${around(left)}… instead of …${around(right)}…`;
 }
 
-/** X50. Such a row shows `null` for its file. Online, the server answers such a query. */
+/** Such a row shows `null` for its file. Online, the server answers such a query. */
 export async function namesErasedFile(stage: Stage): Promise<boolean> {
   const lists = ['charts', 'notes', 'topics', 'replies'].map(
     (name) => `${name} { nodes { photo { id } document { at(path: "photo") } } }`,
@@ -124,7 +124,7 @@ async function searchStorages(stage: Stage): Promise<void> {
   }
 }
 
-/** V54. After a restore, entries stay until the app dismisses them, but a check drops erased and hidden rows. */
+/** After a restore, entries stay until the app dismisses them, but a check drops erased and hidden rows. */
 async function dismissLostRows(stage: Stage): Promise<void> {
   const { holdings, losses } = stage.recorder.journal;
   if (stage.seats.some(({ front }) => front.client.status.get().lost.length > 0))

@@ -1,4 +1,4 @@
-/** `npm run simulate:world` runs random schedules of the whole product. docs/internals/world.md has its options. */
+/** `npm run simulate:world` runs random schedules of the whole product. docs/internals/testing.md has its options. */
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { drawNavigation } from '../navigation/draw.ts';

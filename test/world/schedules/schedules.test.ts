@@ -21,7 +21,7 @@ it.each(seeds)('V4: schedule %i does what the model says', { timeout }, async (s
   await expectToPass(drawSchedule(seed));
 });
 
-it('V191: a schedule does the same with chunks that are slow or fail', { timeout }, async () => {
+it('a schedule does the same with chunks that are slow or fail', { timeout }, async () => {
   const effects = await expectToPass({ ...drawSchedule(1), hasLateChunks: true });
 
   expect(effects).toContain('early answer');

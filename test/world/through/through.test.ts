@@ -1,4 +1,4 @@
-/** No write reaches a collection or a field with `through` by another way: docs/internals/world.md. */
+/** No write reaches a collection or a field with `through` by another way: docs/internals/testing.md. */
 import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
 import { type Breach, guards } from './app.ts';
@@ -7,7 +7,7 @@ import { run } from './run.ts';
 const timeout = 120_000;
 
 it.each(Array.from({ length: scaled(3) }, (_, n) => seed + n))(
-  'A54: only the named mutations write, also from queues, at a spoke and after a restore (seed %i)',
+  'only the named mutations write, also from queues, at a spoke and after a restore (seed %i)',
   { timeout },
   async (one) => {
     const { faults, refusedAtOnce, refusedFromQueues } = await run({ seed: one });

@@ -1,4 +1,4 @@
-/** Judges what the tills and their sites have shown. It imports nothing of the product: docs/internals/world.md. */
+/** Judges what the tills and their sites have shown. It imports nothing of the product: docs/internals/testing.md. */
 import type { Fault } from '../model/journal.ts';
 import { countBase, firstStock, type Journal, type RowName, type View, type Write } from './journal.ts';
 

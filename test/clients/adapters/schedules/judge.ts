@@ -2,7 +2,7 @@
  * Judges a schedule by what its users saw and did, and knows nothing of tokens. Each value is written once, unless a
  * user picks it to settle a conflict, so a value names its edit.
  *
- * W19. Each edit ends up shown, in `conflicts`, overwritten by somebody who had seen it, or handed back to its author.
+ * Each edit ends up shown, in `conflicts`, overwritten by somebody who had seen it, or handed back to its author.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { membersOf } from '../../../../clients/connection/sets.ts';

@@ -1,4 +1,4 @@
-/** W40. Ann edits what she has opened without her token, and Bob signs in before the edits are sent. */
+/** Ann edits what she has opened without her token, and Bob signs in before the edits are sent. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { clearStored } from '../../../../clients/outbox/clear-stored.ts';
 import { indexedDbStorage } from '../../../../clients/storage/indexed-db-storage.ts';
@@ -59,7 +59,7 @@ async function reloadWithoutToken() {
 
 const status = () => tab.connection.status.get();
 
-describe('W40: a text', () => {
+describe('a text', () => {
   const authors = async () => (await team.documents()).map(({ author }) => author);
 
   async function type(options = {}) {
@@ -140,7 +140,7 @@ describe('W40: a text', () => {
   });
 });
 
-describe.each(openers)('W40: a collection of %s', (library, opener) => {
+describe.each(openers)('a collection of %s', (library, opener) => {
   const draft = () => `${team.id} draft`;
   const issue = async () =>
     JSON.stringify(await asAdmin(server, `{ document(collection: "issues", id: "${draft()}") { _id } }`));

@@ -103,7 +103,7 @@ it('the hooks hydrate, follow their arguments and their user, and render only fo
   await shows(other.page, 'viewers').toBe(`${team.id}: Bob (you)`);
 });
 
-it('Y1: a text that is typed offline in two tabs survives a reload and a closed tab, and merges', async () => {
+it('a text that is typed offline in two tabs survives a reload and a closed tab, and merges', async () => {
   const [first, second] = [(await open(ofAnn, ann, 'Ann')).page, (await open(ofAnn, ann, 'Ann')).page];
   const { page: other } = await open(ofBob, bob, 'Bob');
   await other.evaluate(() => app.type('Bob:'));

@@ -52,7 +52,7 @@ async function store(updates: readonly Uint8Array[]): Promise<void> {
 const count = async () => (await team.documents()).length;
 const bytes = async () => (await team.documents()).reduce((sum, { update = '' }) => sum + update.length, 0);
 
-it('Y4: by default, the writer compacts at 150 documents at the latest, and those who watch do not', async () => {
+it('by default, the writer compacts at 150 documents at the latest, and those who watch do not', async () => {
   await store(updatesOf(...'x'.repeat(149)));
   const [writer, watcher] = [
     await team.tab(await team.add('ann')).load(),
@@ -68,7 +68,7 @@ it('Y4: by default, the writer compacts at 150 documents at the latest, and thos
   expect(await bytes()).toBeLessThan(300);
 });
 
-it('Y4: more documents than one transaction takes are compacted in several', async () => {
+it('more documents than one transaction takes are compacted in several', async () => {
   await store(updatesOf(...'x'.repeat(700)));
   await (await team.tab(await team.add('ann')).load()).send('!');
 
@@ -77,7 +77,7 @@ it('Y4: more documents than one transaction takes are compacted in several', asy
   expect(await team.text()).toBe(`${'x'.repeat(700)}!`);
 });
 
-it('Y4: two compactions of the same documents lose nothing', async () => {
+it('two compactions of the same documents lose nothing', async () => {
   await store(updatesOf(...'abcdef'));
   atOnce = 2;
   const people = [await team.add('ann'), await team.add('bob')];

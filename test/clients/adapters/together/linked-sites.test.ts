@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(closeWorld);
 
-it('Y4, S3: people write and compact one text at two sites that are apart, and no character is lost', async () => {
+it('S3: people write and compact one text at two sites that are apart, and no character is lost', async () => {
   const COLLECTIONS = fileURLToPath(new URL('./linked-collections.ts', import.meta.url));
   const headquarters = await world.openSite({ settings: { ...teamSite, COLLECTIONS } });
   const shop = await headquarters.openSpoke('shop', { kind: 'shop' });

@@ -114,7 +114,7 @@ it('sends no write to an address for which it was not made', async () => {
   expect(await issue(`${team.id} here`)).toBeUndefined();
 });
 
-it('W35: reads without IndexedDB and without an error in Node, as in server-side rendering', async () => {
+it('reads without IndexedDB and without an error in Node, as in server-side rendering', async () => {
   vi.stubGlobal('indexedDB', undefined);
   const tab = team.tab(ann);
   const onError = vi.fn();
@@ -127,7 +127,7 @@ it('W35: reads without IndexedDB and without an error in Node, as in server-side
   expect(onError).not.toHaveBeenCalled();
 });
 
-it('W35: says that there is no IndexedDB, and sends all the same', async () => {
+it('says that there is no IndexedDB, and sends all the same', async () => {
   vi.stubGlobal('indexedDB', undefined);
   const [tab, onError] = [team.tab(ann), vi.fn()];
   const [issues, editor] = [await issuesOf(tab, { onError }), await tab.load()];
@@ -140,7 +140,7 @@ it('W35: says that there is no IndexedDB, and sends all the same', async () => {
   expect(await team.text()).toBe('typed');
 });
 
-describe.each(openers)('A24: an offline removal with %s', (_, open) => {
+describe.each(openers)('an offline removal with %s', (_, open) => {
   async function begin() {
     const [tab, refused] = [team.tab(ann), vi.fn()];
     const issues = await open({

@@ -58,7 +58,7 @@ describe('a room', () => {
     expect(watcher.members.get()).toEqual([]);
   });
 
-  it('Y8: sends few of many values, and always the last; others get only what changed', async () => {
+  it('sends few of many values, and always the last; others get only what changed', async () => {
     const [tab, watching] = [team.tab(ann), team.tab(bob)];
     const [moving, still] = [join(tab, 0), join(watching, 'standing still')];
     await world.settled();
@@ -76,7 +76,7 @@ describe('a room', () => {
     expect(still.members.get().find(({ isOwn }) => isOwn)).toBe(own);
   });
 
-  it('Y8: is joined again after a lost connection, and after its token has expired', async () => {
+  it('is joined again after a lost connection, and after its token has expired', async () => {
     ann.token = await tokenOf({ sub: ann.name, exp: Math.ceil(Date.now() / 1_000) + 2 });
     const tab = team.tab(ann);
     const [room, watcher] = [join(tab, 'first'), join(team.tab(bob))];
@@ -99,7 +99,7 @@ describe('a room', () => {
     expect(room.members.get()).toMatchObject([{ value: 'second', isOwn: true }]);
   });
 
-  it('Y9: shows the next user nothing of the former one, and does not send the former value', async () => {
+  it('shows the next user nothing of the former one, and does not send the former value', async () => {
     const [tab, watcher] = [team.tab(ann), join(team.tab(bob))];
     const room = join(tab, { name: 'Ann' });
     await world.settled();
@@ -206,7 +206,7 @@ describe('a room', () => {
 });
 
 describe('the parts of a room', () => {
-  it('Y10: share one subscription, see only their own values, and leave one by one', async () => {
+  it('share one subscription, see only their own values, and leave one by one', async () => {
     const [tab, other] = [team.tab(ann), team.tab(bob)];
     const [viewer, pointer] = [join(tab, 'Ann'), join(tab, [1, 2], { part: 'pointers' })];
     const [viewers, pointers] = [join(other), join(other, undefined, { part: 'pointers' })];
@@ -227,7 +227,7 @@ describe('the parts of a room', () => {
     expect(valuesOf(pointers)).toEqual([]);
   });
 
-  it('Y10: a refused value of one does not keep the others out', async () => {
+  it('a refused value of one does not keep the others out', async () => {
     const tab = team.tab(ann);
     const [invalid, viewer] = [join(tab, { $x: 1 }, { part: 'a' }), join(tab, 'a longer value')];
     const large = join(tab, 'x'.repeat(3_000), { part: 'b' });
@@ -272,7 +272,7 @@ describe('awareness', () => {
     expect([...one.awareness.getStates()]).toEqual([]);
   });
 
-  it('Y7: a member that names the client id of another gets an id of its own', async () => {
+  it('a member that names the client id of another gets an id of its own', async () => {
     const cy = await team.add('cy');
     const [one, other] = [await team.tab(ann).load({ room: team.room }), await team.tab(bob).load({ room: team.room })];
     const id = one.doc.clientID;

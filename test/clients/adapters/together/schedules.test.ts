@@ -115,7 +115,7 @@ async function run(runSeed: number): Promise<void> {
 }
 
 it(
-  'Y1 to Y4: all converge, no typed character is lost or doubled, and the documents stay few',
+  'all converge, no typed character is lost or doubled, and the documents stay few',
   async () => {
     // All tabs of a process share one IndexedDB and hear each other, so runs side by side would cost their square.
     for (let done = 0; done < scaled(4); done += 1) await run(seed * 100_003 + done);

@@ -104,7 +104,7 @@ describe('a text', () => {
 });
 
 describe('without a network', () => {
-  it('Y1: starts from the stored text, keeps edits through a reload, and merges them', async () => {
+  it('starts from the stored text, keeps edits through a reload, and merges them', async () => {
     const other = await team.tab(bob).load();
     await other.send('middle');
     const first = team.tab(ann);
@@ -125,7 +125,7 @@ describe('without a network', () => {
     for (const { shown } of [again, other]) expect(shown()).toBe('start middle end');
   });
 
-  it('Y1: sends the edits of a text that was closed, also from a later page that opens no text', async () => {
+  it('sends the edits of a text that was closed, also from a later page that opens no text', async () => {
     ann.device.goOffline();
     const first = team.tab(ann);
     const closed = first.open();
@@ -148,7 +148,7 @@ describe('without a network', () => {
     expect(await team.text()).toBe('one two');
   });
 
-  it('Y1: shows tabs the edits of each other, and one sends those of a tab that was closed', async () => {
+  it('shows tabs the edits of each other, and one sends those of a tab that was closed', async () => {
     const [leaving, staying] = [team.tab(ann), team.tab(ann)];
     const [one, other] = [await leaving.load(), await staying.load()];
     ann.device.goOffline();
@@ -196,7 +196,7 @@ describe('without a network', () => {
     expect((await team.documents()).map(({ author }) => author).sort()).toEqual([ann.name, bob.name]);
   });
 
-  it('W39: lists edits that were refused without a token for the user who returns', async () => {
+  it('lists edits that were refused without a token for the user who returns', async () => {
     const tab = team.tab(ann);
     const own = ann.token;
     await tab.connection.user();
@@ -213,7 +213,7 @@ describe('without a network', () => {
     expect(await team.text()).toBe('no token!');
   });
 
-  it('W6: sends a text after the issue that was created offline, across a reload', async () => {
+  it('sends a text after the issue that was created offline, across a reload', async () => {
     const issuesOf = ({ connection }: Tab) => {
       const options = { connection, collection: 'issues', offline: ann.name };
       const issues = createCollection(tidelineCollectionOptions<{ _id: string; workspace: string }>(options));
@@ -243,7 +243,7 @@ describe('without a network', () => {
 });
 
 describe('a refused edit', () => {
-  it('Y3: is handed to the app, also after a reload, and goes along with the next one', async () => {
+  it('is handed to the app, also after a reload, and goes along with the next one', async () => {
     const first = team.tab(ann);
     const editor = await first.load();
     await team.allow(ann, { edits: false });
@@ -260,7 +260,7 @@ describe('a refused edit', () => {
     expect([await team.text(), again.refused()]).toEqual(['one two three', []]);
   });
 
-  it('Y2: that was dismissed leaves a new document, and goes along with an edit of the old one', async () => {
+  it('that was dismissed leaves a new document, and goes along with an edit of the old one', async () => {
     const tab = team.tab(ann);
     const editor = await tab.load();
     await team.allow(ann, { edits: false });
@@ -273,7 +273,7 @@ describe('a refused edit', () => {
     expect(await team.text()).toBe('one two');
   });
 
-  it('Y2: of an earlier page that is dismissed still goes along with an edit that builds on it', async () => {
+  it('of an earlier page that is dismissed still goes along with an edit that builds on it', async () => {
     const first = team.tab(ann);
     const editor = await first.load();
     await team.allow(ann, { edits: false });
@@ -287,7 +287,7 @@ describe('a refused edit', () => {
     expect(await team.text()).toBe('one two');
   });
 
-  it('Y3: that two tabs are refused comes to rest', async () => {
+  it('that two tabs are refused comes to rest', async () => {
     const editors = [await team.tab(ann).load(), await team.tab(ann).load()];
     await team.allow(ann, { edits: false });
     for (const character of 'abc') {
@@ -302,7 +302,7 @@ describe('a refused edit', () => {
     ]);
   });
 
-  it('Y3: of a paste past the limits blocks the text only until the paste is deleted', async () => {
+  it('of a paste past the limits blocks the text only until the paste is deleted', async () => {
     const editor = await team.tab(ann).load();
     const undoing = new Y.UndoManager(editor.doc.getText());
     await editor.send('x'.repeat(500_000));
@@ -317,7 +317,7 @@ describe('a refused edit', () => {
 });
 
 describe('what the server has lost or cannot be read', () => {
-  it('Y5: is skipped, reported and left alone, and the text goes on', async () => {
+  it('is skipped, reported and left alone, and the text goes on', async () => {
     const foreign = new Y.Doc();
     foreign.getText().insert(0, 'second format');
     const values = ['not base64!', 'AQID', toBase64(Y.encodeStateAsUpdateV2(foreign)), undefined];
@@ -335,7 +335,7 @@ describe('what the server has lost or cannot be read', () => {
     expect((await team.tab(bob).load({ onDamaged() {} })).shown()).toBe('abc');
   });
 
-  it('Y2: comes back with the next edit of somebody who has it', async () => {
+  it('comes back with the next edit of somebody who has it', async () => {
     const [one, other] = [await team.tab(ann).load(), await team.tab(bob).load()];
     await one.send('lost ');
     await world.settled();
@@ -353,7 +353,7 @@ describe('what the server has lost or cannot be read', () => {
 });
 
 describe('an initial text', () => {
-  it('Y6: that two clients fill in at once appears once, and looking at it writes nothing', async () => {
+  it('that two clients fill in at once appears once, and looking at it writes nothing', async () => {
     const options = { initial: filled('plain') };
     const [one, other] = await Promise.all([team.tab(ann).load(options), team.tab(bob).load(options)]);
     expect([one.shown(), other.shown(), one.waiting(), await team.documents()]).toEqual(['plain', 'plain', 0, []]);

@@ -39,7 +39,7 @@ it('brings back a text with its task, and an open editor goes on', async () => {
   await expect.poll((await load()).shown).toBe('one two three');
 });
 
-it('H28: leaves no gap in a text on which an open editor builds', async () => {
+it('leaves no gap in a text on which an open editor builds', async () => {
   const { admin, editor, load } = await openText();
   const query = '{ history(collection: "edits") { nodes { transaction } } }';
   const [last, first] = (await admin.post('graphql', { query })).data.history.nodes;

@@ -44,14 +44,14 @@ it('takes every update that Yjs makes, merges or collects', () => {
   }
 });
 
-it('Y5: refuses every update that is cut short or goes on', () => {
+it('refuses every update that is cut short or goes on', () => {
   for (const update of history(new Random(seed), 40)) {
     for (let end = 0; end < update.length; end += 1) expect(updateIn(toBase64(update.slice(0, end)))).toBeUndefined();
     expect(updateIn(toBase64(Uint8Array.of(...update, 0)))).toBeUndefined();
   }
 });
 
-it('Y5: an update with changed bytes is refused, or leaves a document that can be edited and compacted', () => {
+it('an update with changed bytes is refused, or leaves a document that can be edited and compacted', () => {
   const random = new Random(seed);
   let taken = 0;
   for (let run = 0; run < scaled(600); run += 1) {
@@ -70,7 +70,7 @@ it('Y5: an update with changed bytes is refused, or leaves a document that can b
   expect(taken).toBeGreaterThan(50);
 });
 
-it('Y6: equal initial texts are one update, and different ones converge', () => {
+it('equal initial texts are one update, and different ones converge', () => {
   const [one, same, other] = ['one', 'one', 'two'].flatMap(
     (content) => initialUpdate((doc) => doc.getText().insert(0, content)) ?? [],
   );

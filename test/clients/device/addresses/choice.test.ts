@@ -12,7 +12,7 @@ beforeEach(openWorld);
 const items = '{ orders(where: { store: { eq: "7" } }) { nodes { item } } }';
 const rename = (item: string) => `mutation { updateOrder(id: "own", set: { item: "${item}" }) { __typename } }`;
 
-it('V180: stays at the first address while it works, and leaves the others alone', async () => {
+it('stays at the first address while it works, and leaves the others alone', async () => {
   const ann = await (await openShop()).openTill('ann');
   const { client } = ann.open();
   await client.synced();
@@ -26,33 +26,30 @@ it('V180: stays at the first address while it works, and leaves the others alone
   expect(ann.moves).toEqual([]);
 });
 
-it.each(['cut', 'freeze'] as const)(
-  'V180: two devices see each other within 5 s of a %s, and return',
-  async (fault) => {
-    const { openTill } = await openShop();
-    const tills = [await openTill('ann'), await openTill('bob')] as const;
-    const ann = tills[0].open().client;
-    const bob = tills[1].open().client;
-    const screen = watched(bob, items);
-    await settled();
+it.each(['cut', 'freeze'] as const)('two devices see each other within 5 s of a %s, and return', async (fault) => {
+  const { openTill } = await openShop();
+  const tills = [await openTill('ann'), await openTill('bob')] as const;
+  const ann = tills[0].open().client;
+  const bob = tills[1].open().client;
+  const screen = watched(bob, items);
+  await settled();
 
-    for (const { toSpoke } of tills) toSpoke[fault]();
-    await ann.execute(rename('coffee'));
-    await pass(5_000);
+  for (const { toSpoke } of tills) toSpoke[fault]();
+  await ann.execute(rename('coffee'));
+  await pass(5_000);
 
-    expect(screen.last()?.data).toEqual({ orders: { nodes: [{ item: 'coffee' }] } });
-    expect([urlOf(ann), urlOf(bob)]).toEqual(tills.map(({ atHub }) => atHub));
+  expect(screen.last()?.data).toEqual({ orders: { nodes: [{ item: 'coffee' }] } });
+  expect([urlOf(ann), urlOf(bob)]).toEqual(tills.map(({ atHub }) => atHub));
 
-    for (const { toSpoke } of tills) toSpoke.heal();
-    await pass(9_000);
-    expect(urlOf(ann)).toBe(tills[0].atHub);
-    await pass(6_000);
-    expect(urlOf(ann)).toBe(tills[0].atSpoke);
-    expect(tills[0].moves).toEqual([1, 0]);
-  },
-);
+  for (const { toSpoke } of tills) toSpoke.heal();
+  await pass(9_000);
+  expect(urlOf(ann)).toBe(tills[0].atHub);
+  await pass(6_000);
+  expect(urlOf(ann)).toBe(tills[0].atSpoke);
+  expect(tills[0].moves).toEqual([1, 0]);
+});
 
-it('V180: leaves a proxy that answers 502, and a query of that moment gets the answer of the next address', async () => {
+it('leaves a proxy that answers 502, and a query of that moment gets the answer of the next address', async () => {
   const { spoke, openTill } = await openShop();
   const proxy = World.present.openProxy([spoke]);
   const ann = await openTill('ann', proxy);
@@ -65,7 +62,7 @@ it('V180: leaves a proxy that answers 502, and a query of that moment gets the a
   expect(urlOf(client)).toBe(ann.atHub);
 });
 
-it('V180: passes over a spoke that is not ready', async () => {
+it('passes over a spoke that is not ready', async () => {
   const { hub, openTill } = await openShop();
   const unready = await hub.openSpoke('store-9', { isReady: false, to: [World.present.openLine(hub)].map(cutOff) });
   const ann = await openTill('ann', unready);
@@ -82,7 +79,7 @@ function cutOff<Line extends { cut(): void }>(line: Line): Line {
   return line;
 }
 
-it('V180: starts quickly while the first address is silent', async () => {
+it('starts quickly while the first address is silent', async () => {
   const ann = await (await openShop()).openTill('ann');
   ann.toSpoke.freeze();
   const { client } = ann.open();
@@ -93,7 +90,7 @@ it('V180: starts quickly while the first address is silent', async () => {
   expect(urlOf(client)).toBe(ann.atHub);
 });
 
-it('V180: waits longer for an address each time that it has failed', async () => {
+it('waits longer for an address each time that it has failed', async () => {
   const ann = await (await openShop()).openTill('ann');
   const { client } = ann.open();
   await settled();
@@ -111,7 +108,7 @@ it('V180: waits longer for an address each time that it has failed', async () =>
   expect(waits).toEqual([10, 20, 40]);
 });
 
-it('V180: does not return to an address that keeps failing', async () => {
+it('does not return to an address that keeps failing', async () => {
   const ann = await (await openShop()).openTill('ann');
   ann.open();
   await settled();
@@ -126,7 +123,7 @@ it('V180: does not return to an address that keeps failing', async () => {
   expect(ann.moves).toEqual([1]);
 });
 
-it.each(['reset', 'hang'] as const)('V181: stays after a %s of its connections', async (fault) => {
+it.each(['reset', 'hang'] as const)('stays after a %s of its connections', async (fault) => {
   const ann = await (await openShop()).openTill('ann');
   ann.open();
   await settled();
@@ -137,7 +134,7 @@ it.each(['reset', 'hang'] as const)('V181: stays after a %s of its connections',
   expect(ann.moves).toEqual([]);
 });
 
-it.each([1, 400])('V181: stays on 32 kbit/s with %i ms of delay, during uploads and downloads', async (delay) => {
+it.each([1, 400])('stays on 32 kbit/s with %i ms of delay, during uploads and downloads', async (delay) => {
   const { spoke, openTill } = await openShop();
   const ann = await openTill('ann');
   const { client } = ann.open();
@@ -155,7 +152,7 @@ it.each([1, 400])('V181: stays on 32 kbit/s with %i ms of delay, during uploads 
   expect(ann.moves).toEqual([]);
 });
 
-it('V180: the tabs of a device use one address, also a tab that opens during a trial', async () => {
+it('the tabs of a device use one address, also a tab that opens during a trial', async () => {
   const ann = await (await openShop()).openTill('ann');
   const clients = [ann.open().client, ann.open().client];
   await settled();
@@ -173,7 +170,7 @@ it('V180: the tabs of a device use one address, also a tab that opens during a t
   expect(clients.map(urlOf)).toEqual(clients.map(() => ann.atSpoke));
 });
 
-it('V180: a closed client probes no more', async () => {
+it('a closed client probes no more', async () => {
   const ann = await (await openShop()).openTill('ann');
   const { client } = ann.open();
   await settled();

@@ -21,7 +21,7 @@ const engine = { loaded: deviceChunk, load: async () => deviceChunk };
 const lazyClient = (options: ClientOptions, loadSites: () => Promise<typeof sitesChunk>) =>
   clientOf(options, new ChunkLoader(async () => secondChunk).begin(), { ...bundledChunks, sites: loadSites }, engine);
 
-it('V182: a client with one address does not load the chunk', async () => {
+it('a client with one address does not load the chunk', async () => {
   const { device, atSpoke = '' } = await (await openShop()).openTill('ann');
   let loads = 0;
   const loadSites = async () => {
@@ -35,7 +35,7 @@ it('V182: a client with one address does not load the chunk', async () => {
   expect(loads).toBe(0);
 });
 
-it('V182: without the chunk, a device shows its rows and queues mutations, and syncs once the chunk loads', async () => {
+it('without the chunk, a device shows its rows and queues mutations, and syncs once the chunk loads', async () => {
   const { device, toSpoke, atHub } = await (await openShop()).openTill('ann');
   const options = { url: device.urls, accessToken: () => device.token, sync: [ownOrders], storage: memoryStorage() };
   const first = lazyClient(options, async () => sitesChunk);

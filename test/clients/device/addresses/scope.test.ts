@@ -25,7 +25,7 @@ const stored: readonly (readonly [string, Partial<ClientOptions>])[] = [
 ];
 
 describe.each([...stored, ['nothing stored', {}] as const])('with %s', (_, options) => {
-  it('V183: the hub serves the first result of a screen outside the scope, and keeps it live', async () => {
+  it('the hub serves the first result of a screen outside the scope, and keeps it live', async () => {
     const { hub, openTill } = await openShop();
     await upsert(hub, 'notes', { _id: 'plan', text: 'plan' });
     const { client } = (await openTill('ann')).open(options);
@@ -39,7 +39,7 @@ describe.each([...stored, ['nothing stored', {}] as const])('with %s', (_, optio
     expect(screens[1].shown()).toEqual([notesOf('plan')]);
   });
 
-  it('V183: a query outside the scope has the present documents of the hub', async () => {
+  it('a query outside the scope has the present documents of the hub', async () => {
     const { hub, openTill } = await openShop();
     const { client } = (await openTill('ann')).open(options);
     expect((await client.execute(allOrders)).data).toEqual(orders('cake', 'tea'));
@@ -52,7 +52,7 @@ describe.each([...stored, ['nothing stored', {}] as const])('with %s', (_, optio
     expect((await client.execute('{ order(id: "foreign") { item } }')).data).toEqual({ order: { item: 'bun' } });
   });
 
-  it('V183: without the hub, a screen that was never loaded has an error, until the hub is back', async () => {
+  it('without the hub, a screen that was never loaded has an error, until the hub is back', async () => {
     const ann = await (await openShop()).openTill('ann');
     ann.toHub.cut();
     const { client } = ann.open(options);
@@ -70,7 +70,7 @@ describe.each([...stored, ['nothing stored', {}] as const])('with %s', (_, optio
   });
 });
 
-it('V174: a mutation that waits for the hub and shows no effect holds up only the rows that it names', async () => {
+it('a mutation that waits for the hub and shows no effect holds up only the rows that it names', async () => {
   const { hub, spoke, openTill } = await openShop();
   await upsert(hub, 'orders', { _id: 'other', store: '7', item: 'jam' });
   await upsert(hub, 'notes', { _id: 'plan', text: 'plan' });
@@ -96,7 +96,7 @@ it('V174: a mutation that waits for the hub and shows no effect holds up only th
 });
 
 describe.each(stored)('with %s', (_, options) => {
-  it("V184: without the hub, a screen keeps the hub's rows and follows the spoke's, also after a reload", async () => {
+  it("without the hub, a screen keeps the hub's rows and follows the spoke's, also after a reload", async () => {
     const { hub, spoke, openTill } = await openShop();
     await upsert(hub, 'notes', { _id: 'plan', text: 'plan' });
     const ann = await openTill('ann');
@@ -132,7 +132,7 @@ describe.each(stored)('with %s', (_, options) => {
   it.each([
     { unseen: 'pie', retained: [{ retained: [{ value: 'pie' }] }] },
     { unseen: undefined, retained: [] },
-  ])('V186: an edit of a kept row replaces only what the hub had sent: $unseen', async ({ unseen, retained }) => {
+  ])('an edit of a kept row replaces only what the hub had sent: $unseen', async ({ unseen, retained }) => {
     const { hub, openTill } = await openShop();
     const ann = await openTill('ann');
     const { client } = ann.open(options);
@@ -154,7 +154,7 @@ describe.each(stored)('with %s', (_, options) => {
     });
   });
 
-  it("V184: the hub neither wipes a spoke's local collection, nor takes its writes", async () => {
+  it("the hub neither wipes a spoke's local collection, nor takes its writes", async () => {
     const { hub, spoke, openTill } = await openShop();
     await upsert(spoke, 'notes', { _id: 'kitchen', text: 'kitchen' });
     const ann = await openTill('ann');
@@ -180,7 +180,7 @@ describe.each(stored)('with %s', (_, options) => {
   });
 });
 
-it('V185: a device returns to the spoke once the screen that needed the hub has closed', async () => {
+it('a device returns to the spoke once the screen that needed the hub has closed', async () => {
   const ann = await (await openShop()).openTill('ann');
   const leader = ann.open({ autoSync: true }).client;
   const follower = ann.open({ autoSync: true }).client;
@@ -199,7 +199,7 @@ it('V185: a device returns to the spoke once the screen that needed the hub has 
   expect(ann.moves).toEqual([1, 1, 0, 0]);
 });
 
-it('V184: a scope that only the hub can load is an error of synced() and of the status', async () => {
+it('a scope that only the hub can load is an error of synced() and of the status', async () => {
   const ann = await (await openShop()).openTill('ann');
   ann.toHub.cut();
   const { client } = ann.open({ sync: [{ collection: 'orders' }] });
@@ -218,7 +218,7 @@ it('V184: a scope that only the hub can load is an error of synced() and of the 
   });
 });
 
-it("V184: at the spoke, a window does not pass over the hub's rows beyond its edge", async () => {
+it("at the spoke, a window does not pass over the hub's rows beyond its edge", async () => {
   const { hub, openTill } = await openShop();
   await upsert(hub, 'orders', { _id: 'third', store: '8', item: 'pie' });
   const ann = await openTill('ann');
@@ -234,7 +234,7 @@ it("V184: at the spoke, a window does not pass over the hub's rows beyond its ed
   expect(codeOf(await first(2))).toBe('NOT_SYNCED');
 });
 
-it('V183: a live query outside the scope is served by the hub', async () => {
+it('a live query outside the scope is served by the hub', async () => {
   const { client } = (await (await openShop()).openTill('ann')).open({});
 
   const screen = watched(client, 'subscription { orders(orderBy: [{ item: ASC }]) { nodes { item } } }');
@@ -265,7 +265,7 @@ describe.each([
     notesOf('plan'),
   ],
 ])('a mutation of %s', (_, mutation, query, expected) => {
-  it('V183: reaches the hub', async () => {
+  it('reaches the hub', async () => {
     const { hub, openTill } = await openShop();
     const ann = await openTill('ann');
     const { client } = ann.open({ sync: [ownOrders, { collection: 'menu' }] });
@@ -279,7 +279,7 @@ describe.each([
     expect(client.status.get()).toMatchObject({ url: ann.atSpoke, waiting: 0, refused: [] });
   });
 
-  it('V183: waits for the hub across a reload, and lets the sales pass', async () => {
+  it('waits for the hub across a reload, and lets the sales pass', async () => {
     const { hub, spoke, openTill } = await openShop();
     const ann = await openTill('ann');
     const options = { sync: ['orders', 'menu', 'notes'].map((collection) => ({ collection })) };
@@ -312,7 +312,7 @@ it("a client with only the spoke's address gets the spoke's part, and its refusa
   expect(codeOf(await client.execute(renameOrder('foreign', 'bun')))).toBe('DOCUMENT_NOT_FOUND');
 });
 
-it("V183: a device stays at the spoke if its user's read rule hides all that the spoke lacks", async () => {
+it("a device stays at the spoke if its user's read rule hides all that the spoke lacks", async () => {
   const ofStore = { store: { eq: claim('store') } };
   const collections = defineCollections(
     {

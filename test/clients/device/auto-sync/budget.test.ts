@@ -11,7 +11,7 @@ const isMissing = async (client: Client, id: string) =>
 
 const oneMessage = 'query ($id: ID!) { message(id: $id) { text } }';
 
-it('V68: stays within its bytes, and drops the least recently used screens', async () => {
+it('stays within its bytes, and drops the least recently used screens', async () => {
   const { device, openTab, visit, restartOffline, expectOnDevice } = await openChats(30, 15);
   const tab = openTab({ autoSync: { bytes: 50_000 } });
   for (const at of range(30)) {
@@ -27,7 +27,7 @@ it('V68: stays within its bytes, and drops the least recently used screens', asy
   expect(await isMissing(client, 'c10')).toBe(true);
 });
 
-it('V68: lets nothing expire offline', async () => {
+it('lets nothing expire offline', async () => {
   const { world, openTab, restartOffline, expectOnDevice } = await openChats(6, 15);
   const options = { autoSync: { queries: 2 } };
   const tab = openTab(options);
@@ -39,7 +39,7 @@ it('V68: lets nothing expire offline', async () => {
   await expectOnDevice(client, chatScreen, { id: 'c0' });
 });
 
-it.each([200, 1_000])('V68: refuses %i rows beyond the budget once, and keeps the other screens', async (length) => {
+it.each([200, 1_000])('refuses %i rows beyond the budget once, and keeps the other screens', async (length) => {
   const { world, device, openTab, restartOffline, expectOnDevice, atServer, stored } = await openChats(1, length);
   const all = '{ messages { nodes { number } } }';
   const tab = openTab({ autoSync: { bytes: 30_000 } });
@@ -63,7 +63,7 @@ it.each([200, 1_000])('V68: refuses %i rows beyond the budget once, and keeps th
 it.each([
   ['text', (at: number) => ({ text: { contains: `<0.${at}` } })],
   ['number', (at: number) => ({ number: { gt: at } })],
-])('V69: keeps the screens while a filter by %s changes with each key', async (_, whereOf) => {
+])('keeps the screens while a filter by %s changes with each key', async (_, whereOf) => {
   const { openTab, visit, restartOffline, expectOnDevice } = await openChats(4, 15);
   const filtered = 'query ($where: MessageFilter) { messages(where: $where, first: 2) { nodes { text } } }';
   const tab = openTab({ autoSync: { queries: 15 } });
@@ -89,7 +89,7 @@ it('gives its scopes up for declared ones', async () => {
   await expectOnDevice(client, '{ messages(where: { number: { in: [0, 5, 9] } }) { nodes { text } } }');
 });
 
-it('V72: evicts a document offline, with the queries that read it and no others', async () => {
+it('evicts a document offline, with the queries that read it and no others', async () => {
   const { world, device, send, openTab, restartOffline, expectOnDevice, stored } = await openChats(3, 15);
   const tab = openTab();
   await Promise.all(range(3).map((at) => tab.client.preload(chatScreen, { id: `c${at}` })));
@@ -108,7 +108,7 @@ it('V72: evicts a document offline, with the queries that read it and no others'
   for (const id of ['c0', 'c2']) await expectOnDevice(client, chatScreen, { id });
 });
 
-it('V71, V72: evicts no row that a declared scope, a watch of any tab or an unsent mutation needs', async () => {
+it('evicts no row that a declared scope, a watch of any tab or an unsent mutation needs', async () => {
   const { world, device, openTab } = await openChats(2, 15);
   const options = { sync: [{ collection: 'people' }] };
   const other = openTab(options).client;
@@ -140,7 +140,7 @@ it('names what is wrong with a budget, a preload or an eviction', async () => {
   await expect(openTab({ autoSync: false }).client.preload(chatList)).rejects.toThrow('set the option autoSync');
 });
 
-it('V68: keeps a mounted query again once the queries that crowded it out have ended', async () => {
+it('keeps a mounted query again once the queries that crowded it out have ended', async () => {
   const { world, openTab, restartOffline, expectOnDevice } = await openChats(3, 15);
   const tab = openTab({ autoSync: { queries: 2 } });
   const mount = (id: string) => tab.client.watch(chatScreen, { id }, () => {});
@@ -155,7 +155,7 @@ it('V68: keeps a mounted query again once the queries that crowded it out have e
   await expectOnDevice(restartOffline(tab).client, chatScreen, { id: 'c0' });
 });
 
-it('V69: keeps the screens within a small budget while several filters change with each key', async () => {
+it('keeps the screens within a small budget while several filters change with each key', async () => {
   const { openTab, visit, restartOffline, expectOnDevice } = await openChats(3, 15);
   const above = 'query ($n: Int) { messages(where: { number: { gt: $n } }, first: 2) { nodes { text } } }';
   const tab = openTab({ autoSync: { queries: 10 } });

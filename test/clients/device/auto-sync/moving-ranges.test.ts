@@ -1,4 +1,4 @@
-/** A screen that filters by the present time opens offline later, from the rows that were kept for it (V88). */
+/** A screen that filters by the present time opens offline later, from the rows that were kept for it. */
 import { beforeEach, expect, it } from 'vitest';
 import type { Result } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';

@@ -55,7 +55,7 @@ async function open(options = {}) {
   return { device, client: device.openTab({ autoSync: true, ...options }).client };
 }
 
-it("V65: has the author of a user's first post offline", async () => {
+it("has the author of a user's first post offline", async () => {
   const { device, client } = await open();
   const feed = '{ posts { nodes { text writer: author { name } } } }';
   await client.preload(feed);
@@ -69,7 +69,7 @@ it("V65: has the author of a user's first post offline", async () => {
   });
 });
 
-it('V65: has the author whom a shared mutation names offline', async () => {
+it('has the author whom a shared mutation names offline', async () => {
   const { device, client } = await open({ resolvers });
   const feed = '{ notes { nodes { author { name } } } }';
   await client.preload(feed);

@@ -1,4 +1,4 @@
-/** If `preload` resolves, its screen opens offline, until the app is told otherwise (V151, V152). */
+/** If `preload` resolves, its screen opens offline, until the app is told otherwise. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';
@@ -104,7 +104,7 @@ it('stores the values of more preloads at once than a tab holds answers', async 
     expect((await client.execute(count, { y })).data).toEqual({ jobs: { totalCount: Math.min(y, 4) } });
 });
 
-it('V151: keeps preloads through later visits, and still has room for the latest visit', async () => {
+it('keeps preloads through later visits, and still has room for the latest visit', async () => {
   const { device, openTab, visit, restartOffline, expectOnDevice } = await openCalendar({ days: 20 });
   const options = { autoSync: { queries: 10 } };
   const tab = openTab(options);
@@ -198,7 +198,7 @@ describe('a full storage', () => {
     return { ...calendar, tab };
   }
 
-  it('V152: gives up the oldest visits for a new screen', async () => {
+  it('gives up the oldest visits for a new screen', async () => {
     const { world, tab, disk, restartOffline, expectOnDevice } = await openFull();
     tab.client.watch(day, days(9), () => undefined);
     await world.pass(20_000);

@@ -1,4 +1,4 @@
-/** Many ranges, such as the days of a calendar or the tiles of a map, share few scopes (V150). */
+/** Many ranges, such as the days of a calendar or the tiles of a map, share few scopes. */
 import { beforeEach, expect, it } from 'vitest';
 import type { Client } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';
@@ -47,7 +47,7 @@ async function expectKept(name: keyof typeof screens, count: number, how: 'at on
   await expectNotSynced(client, text, variablesOf(3 * count + 9));
 }
 
-it.each(['adjacent days', 'pages that have a part of their day'] as const)('V150: keeps 1,000 %s at once', (name) =>
+it.each(['adjacent days', 'pages that have a part of their day'] as const)('keeps 1,000 %s at once', (name) =>
   expectKept(name, 1_000, 'at once'),
 );
 
@@ -84,7 +84,7 @@ it('answers ranges as the server does while rows enter, leave and move within th
 const preloadDays = (client: Client, text: string, all: readonly number[]) =>
   Promise.all(all.map((day) => client.preload(text, days(day))));
 
-it('V150: keeps combined ranges live, and loads nothing of the gaps between them', async () => {
+it('keeps combined ranges live, and loads nothing of the gaps between them', async () => {
   const { world, upsert, openTab, restartOffline, expectOnDevice, stored, scopeCount } = await openCalendar({
     days: 20,
   });

@@ -8,7 +8,7 @@ import { chatList, chatScreen, edit, messageOf, openChats } from './chats.ts';
 beforeEach(openWorld);
 afterEach(() => vi.restoreAllMocks());
 
-it('V215: shows what the server has, whatever has happened to the rows, the former result or the user', async () => {
+it('shows what the server has, whatever has happened to the rows, the former result or the user', async () => {
   const { world, device, openTab, visit, send, atServer } = await openChats(3, 5);
   const { client } = openTab();
   async function expectReturn() {

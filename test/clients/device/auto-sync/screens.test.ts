@@ -33,7 +33,7 @@ const screens = [
   chatList,
 ];
 
-it('V64: answers each kind of read after an offline restart, as the server does', async () => {
+it('answers each kind of read after an offline restart, as the server does', async () => {
   const { device, openTab, visit, restartOffline, expectOnDevice, stored } = await openChats(3, 40);
   for (const text of screens) {
     const tab = openTab();
@@ -49,7 +49,7 @@ it('V64: answers each kind of read after an offline restart, as the server does'
   }
 });
 
-it('V66: keeps the latest message of each of 500 chats in a few scopes', async () => {
+it('keeps the latest message of each of 500 chats in a few scopes', async () => {
   const { world, device, send, openTab, restartOffline, expectOnDevice, stored } = await openChats(500, 4);
   const tab = openTab();
   await tab.client.preload(chatList);
@@ -62,7 +62,7 @@ it('V66: keeps the latest message of each of 500 chats in a few scopes', async (
   await expectOnDevice(restartOffline(tab).client, chatList);
 });
 
-it('V64: puts reads by two references into one scope, whichever of them varies', async () => {
+it('puts reads by two references into one scope, whichever of them varies', async () => {
   const { openTab, expectOnDevice, stored } = await openChats(2, 5);
   const by = (sender: number) =>
     `p${sender}: messages(where: { chatId: { eq: "c0" }, senderId: { eq: "p${sender}" } }) { nodes { text } }`;
@@ -74,7 +74,7 @@ it('V64: puts reads by two references into one scope, whichever of them varies',
   await expectOnDevice(client, text);
 });
 
-it('V64: shares the scopes of the columns of many boards', async () => {
+it('shares the scopes of the columns of many boards', async () => {
   const { openTab, stored } = await openChats(20, 2);
   const column = (at: number) =>
     `n${at}: messages(where: { number: { eq: ${at} }, chatId: { eq: $id } }, first: 5) { nodes { text } }`;
@@ -85,7 +85,7 @@ it('V64: shares the scopes of the columns of many boards', async () => {
   expect((await stored()).match(/isDerived/g)).toHaveLength(3);
 });
 
-it('V65: follows what an unmounted screen comes to need, also after a restart', async () => {
+it('follows what an unmounted screen comes to need, also after a restart', async () => {
   const { world, send, openTab, visit, restartOffline, expectOnDevice } = await openChats(2, 30);
   const first = openTab();
   await visit(first.client, chatScreen, { id: 'c0' });
@@ -170,7 +170,7 @@ it('keeps each page that the user has scrolled to', async () => {
   expect(await stored()).not.toContain('<0.100>');
 });
 
-it('V64: keeps pages that go on by a filter in one window, so that they may move offline', async () => {
+it('keeps pages that go on by a filter in one window, so that they may move offline', async () => {
   const { openTab, restartOffline, expectOnDevice, stored } = await openChats(1, 300);
   const below = (bound?: number) =>
     page(
@@ -186,7 +186,7 @@ it('V64: keeps pages that go on by a filter in one window, so that they may move
   for (const bound of [291, 281, 271, 269, 50]) await expectOnDevice(client, below(bound));
 });
 
-it('V67: keeps 120 screens within the limit of scopes, on one socket', async () => {
+it('keeps 120 screens within the limit of scopes, on one socket', async () => {
   const { device, openTab, restartOffline, expectOnDevice, stored } = await openChats(120, 3);
   const tab = openTab();
   for (const at of range(120)) await tab.client.preload(chatScreen, { id: `c${at}` });
@@ -198,7 +198,7 @@ it('V67: keeps 120 screens within the limit of scopes, on one socket', async () 
   for (const at of range(120)) await expectOnDevice(client, chatScreen, { id: `c${at}` });
 });
 
-it('V70: keeps the queries of a tab that follows', async () => {
+it('keeps the queries of a tab that follows', async () => {
   const { world, openTab, restartOffline, expectOnDevice } = await openChats(2, 30);
   const follower = openTab();
   await world.pass(1_000);
@@ -247,7 +247,7 @@ it('drops the rows of a chat that the user has left', async () => {
   await expectOnDevice(client, chatScreen, { id: 'c1' });
 });
 
-it('V88: marks a page as partial that unsent removals have made short, though it tells that more follows', async () => {
+it('marks a page as partial that unsent removals have made short, though it tells that more follows', async () => {
   const { openTab, restartOffline } = await openChats(1, 15);
   const tab = openTab();
   await tab.client.preload(chatScreen, { id: 'c0' });

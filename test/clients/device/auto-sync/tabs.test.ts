@@ -1,4 +1,4 @@
-/** The leader plans for the queries of all tabs, also of those that have ended or whose storage has failed (V70). */
+/** The leader plans for the queries of all tabs, also of those that have ended or whose storage has failed. */
 import { beforeEach, expect, it } from 'vitest';
 import { openWorld } from '../../../world/present.ts';
 import { days, jobsQuery, openCalendar } from './calendar.ts';

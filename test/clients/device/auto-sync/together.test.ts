@@ -6,7 +6,7 @@ import { chatList, chatScreen, messageOf, openChats, range } from './chats.ts';
 
 beforeEach(openWorld);
 
-it('V64: keeps only trusted collections, and says so', async () => {
+it('keeps only trusted collections, and says so', async () => {
   const { openTab, stored } = await openChats(2, 5, { TRUSTED_DOCUMENTS_ONLY: 'true', TRUSTED_COLLECTIONS: 'chats' });
   const { client } = openTab();
 

@@ -17,7 +17,7 @@ const optionalCode = [
   /^clients\/migrations\/(operations|tanstack-writes)/,
 ];
 
-it('V200: with esbuild, the chunks of a plain app have no code of an optional feature', async () => {
+it('with esbuild, the chunks of a plain app have no code of an optional feature', async () => {
   const chunks = await withEsbuild(pageOf('early.ts'));
 
   const all = chunks.flatMap(({ sources }) => sources);
@@ -28,7 +28,7 @@ it('V200: with esbuild, the chunks of a plain app have no code of an optional fe
   expect(gzippedBytesOf(plainChunks(chunks))).toBeLessThan(mostGzippedBytes.esbuild);
 });
 
-it('V200: with Vite, the chunks of a plain app stay within their size', async () => {
+it('with Vite, the chunks of a plain app stay within their size', async () => {
   const plain = plainChunks(await withVite(pageOf('early.ts')));
 
   expect(plain.map(({ file }) => file)).toContainEqual(expect.stringContaining('second-chunk'));

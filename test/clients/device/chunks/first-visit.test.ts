@@ -84,7 +84,7 @@ async function entriesOfAnn(device: Device): Promise<string[]> {
 const screensOf = (results: readonly Result[]) =>
   results.map(({ data, errors, extensions }) => [extensions.source, errors?.[0]?.extensions?.code ?? data]);
 
-it('V191: shows the answer of the server before the engine, hands the watch over, and keeps it live', async () => {
+it('shows the answer of the server before the engine, hands the watch over, and keeps it live', async () => {
   await using world = await World.open();
   const { server, device, asked, open, serve } = await openApp(world);
   const results = resultsOf(open('late').client);
@@ -103,7 +103,7 @@ it('V191: shows the answer of the server before the engine, hands the watch over
   expect(world.errors).toEqual([]);
 });
 
-it('V191: gives the same data as the usual entry, for a parsed document and for JSON that has the key of identities', async () => {
+it('gives the same data as the usual entry, for a parsed document and for JSON that has the key of identities', async () => {
   await using world = await World.open();
   const { server, device, open } = await openApp(world);
   await upsert(server, 'notes', { _id: 'one', extra: { __identity: 'mine' } });
@@ -116,7 +116,7 @@ it('V191: gives the same data as the usual entry, for a parsed document and for 
   expect(early.data).toMatchObject({ list: { nodes: [{ extra: { __identity: 'mine' } }] } });
 });
 
-it('V192: asks before the storage has opened, and shows the answer only after it has', async () => {
+it('asks before the storage has opened, and shows the answer only after it has', async () => {
   await using world = await World.open();
   const { device, asked, open } = await openApp(world);
   device.disk.fail('hangs');
@@ -135,7 +135,7 @@ it.each([
   ['a slow query only for a while', titles, 2_000, [1_400, 1_600]],
   ['no mutation', rename, 100, [0, 50]],
   ['an app without a query only briefly', undefined, 100, [50, 150]],
-] as const)('V192: on a first visit, the downloads wait for %s', async (_, document, delay, [before, after]) => {
+] as const)('on a first visit, the downloads wait for %s', async (_, document, delay, [before, after]) => {
   await using world = await World.open();
   const { device, open } = await openApp(world);
   device.line.delay(delay * 2);
@@ -149,7 +149,7 @@ it.each([
   expect(client.status.get().storage).toBe('ready');
 });
 
-it('V192: a client without a storage leaves no mark in the browser', async () => {
+it('a client without a storage leaves no mark in the browser', async () => {
   await using world = await World.open();
   const { open } = await openApp(world);
   const { client, page } = open('served', { storage: undefined });
@@ -159,12 +159,12 @@ it('V192: a client without a storage leaves no mark in the browser', async () =>
   expect(Object.keys(page.globals.localStorage)).toEqual([]);
 });
 
-it('V192: a start in Node is no first visit, although Node has a global named localStorage', () => {
+it('a start in Node is no first visit, although Node has a global named localStorage', () => {
   expect('localStorage' in globalThis).toBe(true);
   expect(FirstVisit.begin()).toBeUndefined();
 });
 
-it('V192: a returning user costs the server no query, and gets the first result from the device', async () => {
+it('a returning user costs the server no query, and gets the first result from the device', async () => {
   await using world = await World.open();
   const { asked, open, serve } = await openApp(world);
   const first = open('late');
@@ -183,7 +183,7 @@ it('V192: a returning user costs the server no query, and gets the first result 
 it.each([
   ['late', []],
   ['missing', [['device', 'NOT_SYNCED']]],
-] as const)('V191: never shows a result without unsent writes while the engine is %s', async (state, before) => {
+] as const)('never shows a result without unsent writes while the engine is %s', async (state, before) => {
   await using world = await World.open();
   const { open, serve, visit } = await openApp(world);
   await visit('mine');
@@ -196,7 +196,7 @@ it.each([
   expect(screensOf(results)).toEqual([...before, ['device', titled('mine')]]);
 });
 
-it('V191: drops an early answer once another tab has an unsent write', async () => {
+it('drops an early answer once another tab has an unsent write', async () => {
   await using world = await World.open();
   const { device, open, serve, visit } = await openApp(world);
   const { client } = open('late');
@@ -211,7 +211,7 @@ it('V191: drops an early answer once another tab has an unsent write', async () 
   expect(screensOf(results)).toEqual([['device', titled('mine')]]);
 });
 
-it('V191: an encrypted store gives no early answer while it is locked, or has unsent writes', async () => {
+it('an encrypted store gives no early answer while it is locked, or has unsent writes', async () => {
   await using world = await World.open();
   const { device, asked, open, serve } = await openApp(world);
   const withKey = (byte: number) => ({ storage: encryptedStorage(device.storage, new Uint8Array(32).fill(byte)) });
@@ -231,7 +231,7 @@ it('V191: an encrypted store gives no early answer while it is locked, or has un
   expect(screensOf(unlocked)).toEqual([['device', titled('mine')]]);
 });
 
-it('V191: an app without accessToken gets an early answer too', async () => {
+it('an app without accessToken gets an early answer too', async () => {
   await using world = await World.open();
   const { open } = await openApp(world);
   const { client } = open('late', { accessToken: undefined });
@@ -241,7 +241,7 @@ it('V191: an app without accessToken gets an early answer too', async () => {
   expect(data).toEqual({ viewer: { subject: null } });
 });
 
-it('V191: offline, the first result comes from the device, with no error before it', async () => {
+it('offline, the first result comes from the device, with no error before it', async () => {
   await using world = await World.open();
   const { device, open, serve, visit } = await openApp(world);
   await visit();
@@ -259,7 +259,7 @@ it('V191: offline, the first result comes from the device, with no error before 
   ]);
 });
 
-it('V191: an answer for a user who has left does not show', async () => {
+it('an answer for a user who has left does not show', async () => {
   await using world = await World.open();
   const { device, open } = await openApp(world);
   device.line.delay(100);
@@ -274,7 +274,7 @@ it('V191: an answer for a user who has left does not show', async () => {
   expect(JSON.stringify([results, await Promise.race([answer, world.pass(1)])])).not.toContain('tea');
 });
 
-it('V191: with cookies, each user gets and stores only their own answers', async () => {
+it('with cookies, each user gets and stores only their own answers', async () => {
   await using world = await World.open();
   const { sessions, server } = await openCookieApp(world);
   const device = await world.openDevice({ name: 'browser', server });
@@ -300,7 +300,7 @@ it('V191: with cookies, each user gets and stores only their own answers', async
   expect(await storeOf('ann')).not.toContain('of bob');
 });
 
-it('V190: clear deletes the data of a client that was closed before its engine came', async () => {
+it('clear deletes the data of a client that was closed before its engine came', async () => {
   await using world = await World.open();
   const { device, open, visit } = await openApp(world);
   await visit('mine');
@@ -317,28 +317,25 @@ it.each([
   ['late', 'has not checked'],
   ['missing', 'has checked'],
   ['missing', 'has not checked'],
-] as const)(
-  'V194: stores nothing after a sign-out elsewhere, if the engine is %s and the tab %s',
-  async (state, tab) => {
-    await using world = await World.open();
-    const { device, open, serve } = await openApp(world);
-    const { client } = open(state);
-    const counted = '{ notes { totalCount nodes { title } } }';
-    expect((await client.execute(counted)).data).toMatchObject(titled('tea'));
-    const other = device.openTab({ autoSync: true });
-    await other.client.preload(titles);
-    await other.client.clear();
+] as const)('stores nothing after a sign-out elsewhere, if the engine is %s and the tab %s', async (state, tab) => {
+  await using world = await World.open();
+  const { device, open, serve } = await openApp(world);
+  const { client } = open(state);
+  const counted = '{ notes { totalCount nodes { title } } }';
+  expect((await client.execute(counted)).data).toMatchObject(titled('tea'));
+  const other = device.openTab({ autoSync: true });
+  await other.client.preload(titles);
+  await other.client.clear();
 
-    device.token = undefined;
-    if (tab === 'has checked') await client.checkUser();
-    await serve();
+  device.token = undefined;
+  if (tab === 'has checked') await client.checkUser();
+  await serve();
 
-    expect(await entriesOfAnn(device)).toEqual([]);
-    expect(world.errors).toEqual([]);
-  },
-);
+  expect(await entriesOfAnn(device)).toEqual([]);
+  expect(world.errors).toEqual([]);
+});
 
-it('V194: stores the waiting mutation of a user who has left', async () => {
+it('stores the waiting mutation of a user who has left', async () => {
   await using world = await World.open();
   const { server, device, open, serve } = await openApp(world);
   const { client } = open('late');
@@ -359,7 +356,7 @@ it('V194: stores the waiting mutation of a user who has left', async () => {
   expect(await asAdmin(server, titles)).toEqual(titled('mine'));
 });
 
-it('V194: a query that waits for the engine when its user leaves is answered for the next user', async () => {
+it('a query that waits for the engine when its user leaves is answered for the next user', async () => {
   await using world = await World.open();
   const { device, open, serve, visit } = await openApp(world);
   await visit();
@@ -377,7 +374,7 @@ it('V194: a query that waits for the engine when its user leaves is answered for
   expect(results.flatMap(({ errors }) => errors ?? [])).toEqual([]);
 });
 
-it('V193: autoSync keeps what an early query has read', async () => {
+it('autoSync keeps what an early query has read', async () => {
   await using world = await World.open();
   const { device, open, serve } = await openApp(world);
   const first = open('late');
@@ -394,7 +391,7 @@ it('V193: autoSync keeps what an early query has read', async () => {
 it.each([
   ['a watch', (client: Client) => client.watch(titles, {}, () => {})],
   ['a query', (client: Client) => void client.execute(titles)],
-])('V193: autoSync keeps %s that has ended without an answer before the engine came', async (_, ask) => {
+])('autoSync keeps %s that has ended without an answer before the engine came', async (_, ask) => {
   await using world = await World.open();
   const { device, open, serve } = await openApp(world);
   device.goOffline();
@@ -414,7 +411,7 @@ it.each([
   expect(result).toMatchObject({ data: titled('tea'), extensions: { source: 'device' } });
 });
 
-it('V193: the rows that another tab has stored do not take the screen back in time', async () => {
+it('the rows that another tab has stored do not take the screen back in time', async () => {
   await using world = await World.open();
   const { server, device, open, serve, visit } = await openApp(world);
   const { client } = open('late');
@@ -433,7 +430,7 @@ it('V193: the rows that another tab has stored do not take the screen back in ti
   ]);
 });
 
-it('V190: mutations wait for the engine, are queued in their order, and show in later queries', async () => {
+it('mutations wait for the engine, are queued in their order, and show in later queries', async () => {
   await using world = await World.open();
   const { server, device, open, serve, visit } = await openApp(world);
   await visit();
@@ -459,7 +456,7 @@ it('V190: mutations wait for the engine, are queued in their order, and show in 
   expect(await asAdmin(server, titles)).toEqual(titled('second'));
 });
 
-it('V190: a mutation that waits for the engine stays with the user who made it', async () => {
+it('a mutation that waits for the engine stays with the user who made it', async () => {
   await using world = await World.open();
   const { device, open, serve, visit } = await openApp(world);
   await visit();
@@ -481,7 +478,7 @@ it('V190: a mutation that waits for the engine stays with the user who made it',
 const asksBeforeLeaving = ({ page }: Tab): boolean =>
   !page.dispatchEvent(new Event('beforeunload', { cancelable: true }));
 
-it.each(['a first', 'a later'])('V195: on %s visit, a mutation that waits for the engine is reported', async (kind) => {
+it.each(['a first', 'a later'])('on %s visit, a mutation that waits for the engine is reported', async (kind) => {
   await using world = await World.open();
   const { server, open, serve, visit } = await openApp(world);
   if (kind === 'a later') await visit();
@@ -503,7 +500,7 @@ it.each(['a first', 'a later'])('V195: on %s visit, a mutation that waits for th
   expect(asksBeforeLeaving(tab)).toBe(false);
 });
 
-it('V195: a mutation that has failed for lack of the engine is no longer reported', async () => {
+it('a mutation that has failed for lack of the engine is no longer reported', async () => {
   await using world = await World.open();
   const { open } = await openApp(world);
   const tab = open('missing');
@@ -514,7 +511,7 @@ it('V195: a mutation that has failed for lack of the engine is no longer reporte
   expect([tab.client.status.get().waiting, asksBeforeLeaving(tab)]).toEqual([0, false]);
 });
 
-it('V195: the next user does not see the early mutation of another, whose caller learns that it failed', async () => {
+it('the next user does not see the early mutation of another, whose caller learns that it failed', async () => {
   await using world = await World.open();
   const { server, device, open, serve } = await openApp(world);
   const tab = open('late');
@@ -531,7 +528,7 @@ it('V195: the next user does not see the early mutation of another, whose caller
   expect(asksBeforeLeaving(tab)).toBe(false);
 });
 
-it.each(['with', 'without'])('V193: a write %s basedOn replaces what an early answer has shown', async (way) => {
+it.each(['with', 'without'])('a write %s basedOn replaces what an early answer has shown', async (way) => {
   await using world = await World.open();
   const { server, device, open, serve } = await openApp(world);
   device.line.delay(50);
@@ -555,7 +552,7 @@ it.each(['with', 'without'])('V193: a write %s basedOn replaces what an early an
   ).toMatch(/^(tea )+mine( mine)*$/);
 });
 
-it('V193: a form that was opened on an early answer does not replace a later edit', async () => {
+it('a form that was opened on an early answer does not replace a later edit', async () => {
   await using world = await World.open();
   const { server, open, serve } = await openApp(world);
   const { client } = open('late');
@@ -570,7 +567,7 @@ it('V193: a form that was opened on an early answer does not replace a later edi
   expect(client.conflicts.get().get('one')).toMatchObject([{ path: 'title', retained: [{ value: 'theirs' }] }]);
 });
 
-it('V190: without the engine, the server answers queries, other calls say why they fail, and it is tried again', async () => {
+it('without the engine, the server answers queries, other calls say why they fail, and it is tried again', async () => {
   await using world = await World.open();
   const { server, open, serve, visit } = await openApp(world);
   await visit();
@@ -592,7 +589,7 @@ it('V190: without the engine, the server answers queries, other calls say why th
   expect(client.status.get()).toMatchObject({ error: undefined, storage: 'ready', waiting: 0 });
 });
 
-it('V190: a subscription and an invalid document wait for the engine, and closing does not', async () => {
+it('a subscription and an invalid document wait for the engine, and closing does not', async () => {
   await using world = await World.open();
   const { asked, open, serve } = await openApp(world);
   const { client } = open('late');

@@ -19,7 +19,7 @@ const failureFor = (purpose: string) => ({
   message: expect.stringContaining(`could not load its code for ${purpose}`),
 });
 
-it('V200: a plain app downloads none, through a first visit, a second tab and an offline start', async () => {
+it('a plain app downloads none, through a first visit, a second tab and an offline start', async () => {
   await using world = await World.open();
   const app = await openApp(world);
   const tabs = [await app.openSynced(), await app.openSynced()];
@@ -37,7 +37,7 @@ it('V200: a plain app downloads none, through a first visit, a second tab and an
 });
 
 it.each(['from the start', 'after a deploy'])(
-  'V200: a page has the code for files before it goes offline, if its site has an attachment field %s',
+  'a page has the code for files before it goes offline, if its site has an attachment field %s',
   async (when) => {
     await using world = await World.open();
     const app = await openApp(world, when === 'from the start' ? withFiles() : notesWith());
@@ -58,7 +58,7 @@ it.each(['from the start', 'after a deploy'])(
   },
 );
 
-it('V200: a page has the code for files if its own schema hides the attachment field', async () => {
+it('a page has the code for files if its own schema hides the attachment field', async () => {
   await using world = await World.open();
   const typeDefs = 'type Note { title: String }';
   const app = await openApp(world, notesWith({ images: list(attachment()) }, {}, { typeDefs }));
@@ -68,7 +68,7 @@ it('V200: a page has the code for files if its own schema hides the attachment f
   expect([...app.cached]).toEqual(['files']);
 });
 
-it('V200: a page adds its first file offline, if a field of JSON could name it', async () => {
+it('a page adds its first file offline, if a field of JSON could name it', async () => {
   await using world = await World.open();
   const app = await openApp(world, notesWith({ body: json() }));
   const { client } = await app.openSynced();
@@ -79,7 +79,7 @@ it('V200: a page adds its first file offline, if a field of JSON could name it',
   expect(client.files.status.get().uploads).toHaveLength(1);
 });
 
-it('V200: a plain app that has synced can call inspect offline', async () => {
+it('a plain app that has synced can call inspect offline', async () => {
   await using world = await World.open();
   const app = await openApp(world);
   const { client } = await app.openSynced();
@@ -88,7 +88,7 @@ it('V200: a plain app that has synced can call inspect offline', async () => {
   expect(JSON.stringify(await client.inspect())).toContain('notes');
 });
 
-it('V200: a plain app queues a text offline that looks like the id of a file', async () => {
+it('a plain app queues a text offline that looks like the id of a file', async () => {
   await using world = await World.open();
   const app = await openApp(world);
   const { client } = await app.openSynced();
@@ -105,7 +105,7 @@ const withSearch = () => notesWith({}, { search: ['title'] });
 const allNotes = { sync: [{ collection: 'notes' }] };
 
 it.each(['from the start', 'after a deploy'])(
-  'V201: a page can run its first search offline, if its site has a text index %s',
+  'a page can run its first search offline, if its site has a text index %s',
   async (when) => {
     await using world = await World.open();
     const app = await openApp(world, when === 'from the start' ? withSearch() : notesWith());
@@ -121,7 +121,7 @@ it.each(['from the start', 'after a deploy'])(
 );
 
 it.each(['late', 'missing'] as const)(
-  'V201: while the code for searches is %s, the server runs them, and afterwards the device',
+  'while the code for searches is %s, the server runs them, and afterwards the device',
   async (state) => {
     await using world = await World.open();
     const app = await openApp(world, withSearch());
@@ -148,7 +148,7 @@ it.each(['late', 'missing'] as const)(
   },
 );
 
-it('V200: a page has the code for reserved numbers before it goes offline', async () => {
+it('a page has the code for reserved numbers before it goes offline', async () => {
   await using world = await World.open();
   const app = await openApp(world, notesWith({ number: sequence({ reserve: 5 }) }));
   await (await app.openSynced()).close();
@@ -162,7 +162,7 @@ it('V200: a page has the code for reserved numbers before it goes offline', asyn
   expect([...app.cached]).toEqual(['numbers']);
 });
 
-it('V200: a page whose address can change has the code for moves', async () => {
+it('a page whose address can change has the code for moves', async () => {
   await using world = await World.open();
   const app = await openApp(world);
 
@@ -171,7 +171,7 @@ it('V200: a page whose address can change has the code for moves', async () => {
   expect([...app.cached]).toEqual(['moves']);
 });
 
-it('V200: each tab lists the rows that a restore has lost, although none had that code', async () => {
+it('each tab lists the rows that a restore has lost, although none had that code', async () => {
   await using world = await World.open();
   const app = await openApp(world);
   const backup = await app.site.backup();
@@ -186,7 +186,7 @@ it('V200: each tab lists the rows that a restore has lost, although none had tha
   expect([...app.cached]).toEqual(['lost']);
 });
 
-it('V200: at a site without attachment fields, the leader uploads a file that another tab has added', async () => {
+it('at a site without attachment fields, the leader uploads a file that another tab has added', async () => {
   await using world = await World.open();
   const app = await openApp(world);
   const [one, other] = [await app.openSynced(), await app.openSynced()];
@@ -200,7 +200,7 @@ it('V200: at a site without attachment fields, the leader uploads a file that an
   expect(other.client.files.status.get().uploads).toEqual([]);
 });
 
-it('V200: at a site without attachment fields, a stored file is uploaded after a reload', async () => {
+it('at a site without attachment fields, a stored file is uploaded after a reload', async () => {
   await using world = await World.open();
   const app = await openApp(world);
   const first = await app.openSynced();
@@ -217,7 +217,7 @@ it('V200: at a site without attachment fields, a stored file is uploaded after a
 it.each([
   ['late', { loading: { loaded: 0 }, error: undefined }],
   ['missing', { loading: undefined, error: failureFor('files') }],
-] as const)('V200: while the code for files is %s, the status says so, and nothing is lost', async (state, status) => {
+] as const)('while the code for files is %s, the status says so, and nothing is lost', async (state, status) => {
   await using world = await World.open();
   const app = await openApp(world, withFiles());
   const first = await app.openSynced();
@@ -249,7 +249,7 @@ it.each([
   expect(world.errors).toEqual([]);
 });
 
-it('V200: a download that hangs does not keep a client from closing', async () => {
+it('a download that hangs does not keep a client from closing', async () => {
   await using world = await World.open();
   const app = await openApp(world, withFiles());
   app.downloads.state = 'late';
@@ -265,7 +265,7 @@ it('V200: a download that hangs does not keep a client from closing', async () =
   app.downloads.state = 'served';
 });
 
-it('V200: a slow download leaves the total of a load in the status', async () => {
+it('a slow download leaves the total of a load in the status', async () => {
   await using world = await World.open();
   const app = await openApp(world, withFiles());
   for (let count = 0; count < 40; count += 1)

@@ -26,7 +26,7 @@ function storeCreation(indexedDB: IDBFactory): Promise<unknown> {
   return new Promise((resolve) => request.addEventListener('success', resolve));
 }
 
-it('V200: while the code for the writes of an adapter is missing, the status says so, and it is tried again', async () => {
+it('while the code for the writes of an adapter is missing, the status says so, and it is tried again', async () => {
   await using world = await World.open();
   const fake = fakeIndexedDb({ setImmediate: (call: () => void) => world.scheduler.after(1, call) });
   const app = await openApp(world, notesWith(), fake);

@@ -62,13 +62,13 @@ function drawDocument(random: Random): string {
 const random = new Random(seed);
 const documents = Array.from({ length: 300 }, () => drawDocument(random));
 
-it('V191: writes a parsed document with the tokens that graphql-js prints', () => {
+it('writes a parsed document with the tokens that graphql-js prints', () => {
   const tokensOf = (text: string) => stripIgnoredCharacters(text).replaceAll(/(^|\})query\{/g, '$1{');
   for (const document of documents.map((text) => parse(text)))
     expect(tokensOf(compactTextOf(document))).toBe(tokensOf(print(document)));
 });
 
-it('V191: sends early just the operations that graphql-js takes for queries', () => {
+it('sends early just the operations that graphql-js takes for queries', () => {
   for (const text of [...documents, 'query A { a(b: """ \\""" ) } mutation mutation { """) }'])
     for (const operationName of [undefined, 'query', 'mutation']) {
       const expected = getOperationAST(parse(text), operationName)?.operation;
@@ -77,7 +77,7 @@ it('V191: sends early just the operations that graphql-js takes for queries', ()
     }
 });
 
-it('V191: finds each response key that has a selection', () => {
+it('finds each response key that has a selection', () => {
   for (const text of documents) {
     const keys: string[] = [];
     visit(parse(text), {

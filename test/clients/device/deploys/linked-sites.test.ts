@@ -160,7 +160,7 @@ it.each([
   ['hub', 'shop', 'after'],
   ['shop', 'hub', 'before'],
   ['shop', 'hub', 'after'],
-] as const)('V40: counts a write of the %s once, with a retry at the %s %s it arrives', async (from, to, when) => {
+] as const)('counts a write of the %s once, with a retry at the %s %s it arrives', async (from, to, when) => {
   await using world = await World.open();
   const { sites, client, blockSync, moveTo, outwaitLink } = await openSites(world);
   const heal = async () => {

@@ -87,7 +87,7 @@ it('V9: lists the lost rows and mutations after Redis and all disks went back to
   expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
 });
 
-it('V54: drops the listed rows once a version that was taken for lost arrives', async () => {
+it('drops the listed rows once a version that was taken for lost arrives', async () => {
   await using world = await World.open();
   const { site, server, proxy, device, client, put } = await openApp(world);
   const moveTo = (replica: number) => {

@@ -19,7 +19,7 @@ import { embeddedSettings } from './embedded.ts';
 import { addTeam, release, remove } from './releases.ts';
 import { addNotes, erase, lostIds, lostRows, openApp, save, sync } from './restored-app.ts';
 
-it('V52: lists lost documents and edits, but no edit from after the restore', async () => {
+it('lists lost documents and edits, but no edit from after the restore', async () => {
   await using world = await World.open();
   const { client, put, restore, comeBack } = await openApp(world);
   await save(client, '_id: "new", team: "north", title: "created"');
@@ -41,7 +41,7 @@ it('V52: lists lost documents and edits, but no edit from after the restore', as
   });
 });
 
-it('V52: lists a lost increment beneath a later increment, but not beneath a later value', async () => {
+it('lists a lost increment beneath a later increment, but not beneath a later value', async () => {
   await using world = await World.open();
   const { client, put, restore, comeBack } = await openApp(world);
   const visit = (id: string, visits: number) =>
@@ -58,7 +58,7 @@ it('V52: lists a lost increment beneath a later increment, but not beneath a lat
   expect(lostRows(client)).toMatchObject([{ _id: 'a', before: { visits: 5 } }]);
 });
 
-it.each([0, 200])('V52: lists a lost increment that an equal one hides, among %i more rows', async (rowCount) => {
+it.each([0, 200])('lists a lost increment that an equal one hides, among %i more rows', async (rowCount) => {
   await using world = await World.open();
   const { site, server, device, client, put, comeBack } = await openApp(world);
   const visit = (id: string) => `mutation { updateTask(id: "${id}", increment: { visits: 1 }) { __typename } }`;
@@ -79,7 +79,7 @@ it.each([0, 200])('V52: lists a lost increment that an equal one hides, among %i
   expect(lostRows(client)).toMatchObject(['a', 'b'].map((_id) => ({ _id, ...counts })));
 });
 
-it('V53: counts the rows of a lost team that changed rules no longer admit, and keeps none of their values', async () => {
+it('counts the rows of a lost team that changed rules no longer admit, and keeps none of their values', async () => {
   await using world = await World.open();
   const { site, server, client, put, restore, comeBack, stored } = await openApp(world);
   for (const _id of ['a', 'b', 's']) await put({ _id, state: 'OPEN' });
@@ -141,7 +141,7 @@ it('lists the rows of a team that is lost with its members', async () => {
   expect(lostIds(client)).toEqual(['new']);
 });
 
-it('V54: keeps the listed rows of a lost team through deploys, until their read rule changes', async () => {
+it('keeps the listed rows of a lost team through deploys, until their read rule changes', async () => {
   await using world = await World.open();
   const { site, server, client, put, restore, comeBack } = await openApp(world);
   await addTeam(server, 'east', 'ann');
@@ -216,27 +216,24 @@ it('holds lost rows to the rules of a later deploy, and still knows a removal', 
   expect(await stored()).not.toContain('secret');
 });
 
-it.each(['before', 'after'])(
-  'V54: forgets the rows below an owner that is erased %s the device returns',
-  async (when) => {
-    await using world = await World.open();
-    const { server, client, put, restore, comeBack, stored } = await openApp(world);
-    await put({ _id: 'kept', team: 'north' });
-    await put({ _id: 'new', team: 'south', title: 'secret' });
-    await upsert(server, 'notes', { _id: 'note', task: 'new', text: 'secret' });
-    await restore();
-    if (when === 'after') await comeBack();
+it.each(['before', 'after'])('forgets the rows below an owner that is erased %s the device returns', async (when) => {
+  await using world = await World.open();
+  const { server, client, put, restore, comeBack, stored } = await openApp(world);
+  await put({ _id: 'kept', team: 'north' });
+  await put({ _id: 'new', team: 'south', title: 'secret' });
+  await upsert(server, 'notes', { _id: 'note', task: 'new', text: 'secret' });
+  await restore();
+  if (when === 'after') await comeBack();
 
-    await erase(server, 'teams', 'south');
-    await comeBack();
-    if (when === 'after') await world.pass(300_000);
+  await erase(server, 'teams', 'south');
+  await comeBack();
+  if (when === 'after') await world.pass(300_000);
 
-    expect(lostIds(client)).toEqual(['kept']);
-    expect(await stored()).not.toContain('secret');
-  },
-);
+  expect(lostIds(client)).toEqual(['kept']);
+  expect(await stored()).not.toContain('secret');
+});
 
-it('V54: drops listed rows that the site has again, or that the user may no longer read', async () => {
+it('drops listed rows that the site has again, or that the user may no longer read', async () => {
   await using world = await World.open();
   const { server, client, put, restore, comeBack } = await openApp(world);
   for (const _id of ['a', 'b', 's']) await put({ _id, title: 'edited' });
@@ -251,7 +248,7 @@ it('V54: drops listed rows that the site has again, or that the user may no long
   expect(lostIds(client)).toEqual(['b']);
 });
 
-it('V53: says the same of hidden, secretly removed and unknown documents', async () => {
+it('says the same of hidden, secretly removed and unknown documents', async () => {
   await using world = await World.open();
   const { server, device, put, lostToken } = await openApp(world);
   const token = await lostToken();
@@ -271,7 +268,7 @@ it('V53: says the same of hidden, secretly removed and unknown documents', async
   expect(await ask({ title: 'no id' })).toBe('BAD_USER_INPUT');
 });
 
-it('V53: tells nothing of a hidden document behind a claimed reference', async () => {
+it('tells nothing of a hidden document behind a claimed reference', async () => {
   await using world = await World.open();
   const { site, server, device, lostToken } = await openApp(world);
   const token = await lostToken();
@@ -284,7 +281,7 @@ it('V53: tells nothing of a hidden document behind a claimed reference', async (
   expect(data).toMatchObject({ viewer: { lossVerdicts: [{ hidden: [] }, 'WITHHELD', 'WITHHELD'] } });
 });
 
-it('V51: keeps the rows through a kill before the verdict, and shows them in each tab until one dismisses them', async () => {
+it('keeps the rows through a kill before the verdict, and shows them in each tab until one dismisses them', async () => {
   await using world = await World.open();
   const { proxy, device, tab, put, restore, stored } = await openApp(world);
   await put({ _id: 'new', team: 'north', title: 'last copy' });
@@ -327,7 +324,7 @@ it('lists rows that a firewall does not let through, only for their user, and un
   expect(await stored()).not.toContain('xxxxxx');
 });
 
-it('V54: keeps a lost file, and uploads it when the app writes its row back', async () => {
+it('keeps a lost file, and uploads it when the app writes its row back', async () => {
   await using world = await World.open();
   const { server, device, tab, restore, comeBack } = await openApp(world);
   const { id } = await tab.client.files.add(new Blob(['a photo']));
@@ -348,7 +345,7 @@ it('V54: keeps a lost file, and uploads it when the app writes its row back', as
   expect(await asAdmin(server, '{ task(id: "new") { photo { size } } }')).toEqual({ task: { photo: { size: 7 } } });
 });
 
-it('V50: a restored embedded site tells the sync and the queued mutations at once', async () => {
+it('a restored embedded site tells the sync and the queued mutations at once', async () => {
   await using folder = await temporaryFolder();
   const environment = await embeddedSettings(folder.path);
   await using lost = await openServer(environment);

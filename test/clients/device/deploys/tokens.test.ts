@@ -86,7 +86,7 @@ async function openOldSite(world: World): Promise<Site> {
   return site;
 }
 
-it('V49: any two releases that give a scope the same sight give it the same rows', async () => {
+it('any two releases that give a scope the same sight give it the same rows', async () => {
   await using world = await World.open();
   const site = await openOldSite(world);
   const random = world.randomOf('releases');
@@ -109,7 +109,7 @@ it('V49: any two releases that give a scope the same sight give it the same rows
   for (const change of alterations) await deploy(change, random.pick(alterations), ...someAdditions());
 });
 
-it.each(additions)('V49: a new %s changes no sight', (change) => {
+it.each(additions)('a new %s changes no sight', (change) => {
   expect(sightsIn([change])).toEqual(sightsIn([]));
 });
 
@@ -138,7 +138,7 @@ async function expectOnlyChanges(
   ]);
 }
 
-it.each([0, 1])('V49: sends only the changes after a deploy on Redis, at replica %i', async (at) => {
+it.each([0, 1])('sends only the changes after a deploy on Redis, at replica %i', async (at) => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(), settings, replicas: 2 });
 
@@ -147,7 +147,7 @@ it.each([0, 1])('V49: sends only the changes after a deploy on Redis, at replica
   await expectOnlyChanges(site.at(0), deploy, site.at(at));
 });
 
-it('V49: sends only the changes after a deploy of an embedded site', async () => {
+it('sends only the changes after a deploy of an embedded site', async () => {
   await using folder = await temporaryFolder();
   let server = await openServer(await embeddedSettings(folder.path));
   await using _ = { [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };

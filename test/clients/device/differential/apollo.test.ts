@@ -20,9 +20,9 @@ for (const [version, name] of Object.entries(packages)) {
     keepsGuesses: true,
     seeds: 1,
     stories: {
-      'W62: pages by a field policy': pagingStory('byPolicy', 'cache-first'),
-      'W62: pages by a key': pagingStory('byKey', 'network-only'),
-      'V87: new rows with a value of the server': shoutingStory('cache-first'),
+      'pages by a field policy': pagingStory('byPolicy', 'cache-first'),
+      'pages by a key': pagingStory('byKey', 'network-only'),
+      'new rows with a value of the server': shoutingStory('cache-first'),
       'loses the error of a refetch with the next write': storyOf(
         'mount loud network-only, cut, refetch loud, own vote 10',
       ),
@@ -30,7 +30,7 @@ for (const [version, name] of Object.entries(packages)) {
         `mount suspending cache-first, mount quoted cache-first, unmount suspending, other add 11,
         mount suspending cache-and-network`,
       ),
-      'W61: views that come back': returningStory('cache-first'),
+      'views that come back': returningStory('cache-first'),
       ...(version !== '4.0' && troubleStories('cache-first')),
     },
     policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only', 'no-cache'],

@@ -1,4 +1,4 @@
-/** Runs seeded stories under a plain library and under the device client: docs/internals/world.md. */
+/** Runs seeded stories under a plain library and under the device client: docs/internals/testing.md. */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ClientOptions } from '../../../../clients/client/api/types.ts';

@@ -96,7 +96,7 @@ function relayApp(client: Client) {
 }
 
 describe.each(Object.entries({ urql: urqlApp, Relay: relayApp }))('%s', (_, appOn) => {
-  it('W69: answers network-only with what the server has got while the app was closed', async () => {
+  it('answers network-only with what the server has got while the app was closed', async () => {
     const { site, device, tab } = await open(all);
     await tab.close();
     await writeAt(site, { action: 'add', rank: 11 });
@@ -104,7 +104,7 @@ describe.each(Object.entries({ urql: urqlApp, Relay: relayApp }))('%s', (_, appO
     expect(ranksIn(await appOn(device.openTab(all).client).fetch())).toContain(11);
   });
 
-  it("W65: keeps an updater's row in a list of the server, until the mutation is refused", async () => {
+  it("keeps an updater's row in a list of the server, until the mutation is refused", async () => {
     const { device, client } = await open({});
     const app = appOn(client);
     const shown = app.mount('AppListQuery');
@@ -120,7 +120,7 @@ describe.each(Object.entries({ urql: urqlApp, Relay: relayApp }))('%s', (_, appO
     expect(ranksIn(shown())).toEqual([10, 9, 8, 7, 6, 5, 4, 3, 2, 1]);
   });
 
-  it('W66: queues a mutation that selects a value of the server, and keeps that value', async () => {
+  it('queues a mutation that selects a value of the server, and keeps that value', async () => {
     const { device, client } = await open({ autoSync: true });
     const app = appOn(client);
     const shown = app.mount('AppLoudQuery');
@@ -141,7 +141,7 @@ describe.each(Object.entries({ urql: urqlApp, Relay: relayApp }))('%s', (_, appO
   });
 });
 
-it.each([0, 20])('W69: Relay does not wait for the server if a hook looks for the data after %i ms', async (delay) => {
+it.each([0, 20])('Relay does not wait for the server if a hook looks for the data after %i ms', async (delay) => {
   const { client } = await open(all);
   const environment = createRelayEnvironment(client);
   const request = artefacts.request('AppListQuery');
@@ -175,7 +175,7 @@ it.each([
       [5, 6, 7],
     ],
   },
-])('W68: urql leaves no gap between pages by $kind', async ({ text, path, pages }) => {
+])('urql leaves no gap between pages by $kind', async ({ text, path, pages }) => {
   const { site, client } = await open(all);
   const urql = urqlOn(client);
   const first = mount(urql, text);

@@ -1,4 +1,4 @@
-/** V87. The watches of queries that are unmounted while a value of the server is missing. */
+/** The watches of queries that are unmounted while a value of the server is missing. */
 import { InMemoryCache } from '@apollo/client';
 import { Client as Urql } from '@urql/core';
 import { parse } from 'graphql';

@@ -79,7 +79,7 @@ describe('urql', () => {
     { cache: 'no cache', isOnline: false },
     { cache: 'Graphcache', isOnline: true },
     { cache: 'Graphcache', isOnline: false },
-  ])('W66: fails no list for a value that a new row lacks, with $cache, online: $isOnline', async (setup) => {
+  ])('fails no list for a value that a new row lacks, with $cache, online: $isOnline', async (setup) => {
     const { device, client } = await open({ autoSync: true });
     const urql = urqlOn(client, ...(setup.cache === 'Graphcache' ? [graphcache({})] : []));
     const results: OperationResult[] = [];
@@ -94,7 +94,7 @@ describe('urql', () => {
     expect(ranksIn(results.at(-1)?.data)).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });
 
-  it('W66: fails no list whose only row is new, but one that the user has never seen', async () => {
+  it('fails no list whose only row is new, but one that the user has never seen', async () => {
     const { device, client } = await open({ autoSync: true, sync: [{ collection: 'posts' }] });
     const urql = urqlOn(client);
     const results: OperationResult[] = [];
@@ -111,7 +111,7 @@ describe('urql', () => {
     expect(ranksIn(results.at(-1)?.data)).toEqual([7]);
   });
 
-  it('V87: shows a new row without its value once the line is lost', async () => {
+  it('shows a new row without its value once the line is lost', async () => {
     const { device, client } = await open({ autoSync: true });
     const urql = urqlOn(client);
     let data: unknown;
@@ -129,7 +129,7 @@ describe('urql', () => {
     expect(valueAt(data, ['posts', 'nodes', -1])).toMatchObject({ rank: 7, loud: null });
   });
 
-  it('V87: gives no hole to a query that is mounted while a new row is on its way', async () => {
+  it('gives no hole to a query that is mounted while a new row is on its way', async () => {
     const { client } = await open({ autoSync: true, sync: [{ collection: 'posts' }] });
     const urql = urqlOn(client);
     const results: unknown[] = [];
@@ -143,7 +143,7 @@ describe('urql', () => {
     expect(ranksIn(results.at(-1))).toContain(7);
   });
 
-  it('W68: loses no row between the pages of simplePagination', async () => {
+  it('loses no row between the pages of simplePagination', async () => {
     const { server, client } = await open({});
     const urql = urqlOn(client, graphcache({ resolvers: { Query: { feed: simplePagination() } } }));
     const feed = 'query ($skip: Int!) { feed(skip: $skip, limit: 2) { id rank } }';
@@ -170,27 +170,24 @@ describe('Relay', () => {
     return () => environment.lookup(operation.fragment);
   }
 
-  it.each(['AppPlainQuery', 'AppLoudQuery'])(
-    'W66: gives a shared list no row that lacks fields (%s)',
-    async (first) => {
-      const { server, client } = await open({ sync: [{ collection: 'posts' }] });
-      const environment = createRelayEnvironment(client);
-      mount(environment, first);
-      const snapshots = [mount(environment, 'AppPlainQuery'), mount(environment, 'AppLoudQuery')];
-      await settled();
+  it.each(['AppPlainQuery', 'AppLoudQuery'])('gives a shared list no row that lacks fields (%s)', async (first) => {
+    const { server, client } = await open({ sync: [{ collection: 'posts' }] });
+    const environment = createRelayEnvironment(client);
+    mount(environment, first);
+    const snapshots = [mount(environment, 'AppPlainQuery'), mount(environment, 'AppLoudQuery')];
+    await settled();
 
-      await upsert(server, 'posts', { rank: 7 });
-      for (let step = 0; step < 400; step += 1) {
-        await pass(1);
-        expect(snapshots.map((snapshot) => snapshot().isMissingData)).toEqual([false, false]);
-      }
+    await upsert(server, 'posts', { rank: 7 });
+    for (let step = 0; step < 400; step += 1) {
+      await pass(1);
+      expect(snapshots.map((snapshot) => snapshot().isMissingData)).toEqual([false, false]);
+    }
 
-      await settled();
-      for (const snapshot of snapshots) expect(ranksIn(snapshot().data)).toEqual([1, 2, 3, 4, 5, 6, 7]);
-    },
-  );
+    await settled();
+    for (const snapshot of snapshots) expect(ranksIn(snapshot().data)).toEqual([1, 2, 3, 4, 5, 6, 7]);
+  });
 
-  it('V87: gives an empty shared list no new row that lacks fields', async () => {
+  it('gives an empty shared list no new row that lacks fields', async () => {
     const { server, client } = await open({ autoSync: true, sync: [{ collection: 'posts' }] });
     for (const rank of [1, 2, 3, 4, 5, 6])
       await asAdmin(server, `mutation { removePost(id: "p${rank}") { __typename } }`);

@@ -14,7 +14,7 @@ const lowest = { 'react-relay': 'react-relay-16', 'relay-runtime': 'relay-runtim
 
 const apps = [{ isStrict: true }, { isStrict: false }, { isStrict: false, alias: lowest }];
 
-describe('W64: optimistic updates, updaters and policies', () => {
+describe('optimistic updates, updaters and policies', () => {
   for (const { isStrict, alias } of apps) {
     describeDifferences(`the ${alias ? 'lowest' : 'newest'} Relay, StrictMode ${isStrict}`, {
       app: 'relay-app.ts',
@@ -23,21 +23,21 @@ describe('W64: optimistic updates, updaters and policies', () => {
       seeds: 1,
       stories: isStrict
         ? {
-            'W62: keeps earlier pages live': pagingStory('backward', 'store-or-network'),
-            'W63: keeps the rows of a last page': growingStory('backward', 'store-or-network'),
+            'keeps earlier pages live': pagingStory('backward', 'store-or-network'),
+            'keeps the rows of a last page': growingStory('backward', 'store-or-network'),
             'keeps a refetched list short during a mutation': storyOf(
               'mount forward store-or-network, more forward, refetch forward, own vote 5',
             ),
           }
         : {
-            'W65: shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
-            'W63: keeps the rows of a first page': growingStory('forward', 'store-or-network'),
-            'V87: new rows with a value of the server': shoutingStory('store-or-network'),
-            'W65: keeps a new row while the later pages move at the server': storyOf(
+            'shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
+            'keeps the rows of a first page': growingStory('forward', 'store-or-network'),
+            'new rows with a value of the server': shoutingStory('store-or-network'),
+            'keeps a new row while the later pages move at the server': storyOf(
               `mount forward store-or-network, more forward, more forward, unmount forward, other add 12,
               mount quoted store-or-network, cut, other add 13, mount forward store-or-network, heal, own add 14`,
             ),
-            'W66: comes back to what the store has': returningStory('store-or-network'),
+            'comes back to what the store has': returningStory('store-or-network'),
             ...(alias === undefined && troubleStories('store-or-network')),
           },
       options: () => ({ compiled: artefacts.all, isStrict }),

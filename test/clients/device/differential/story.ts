@@ -37,7 +37,7 @@ export type Shape = 'list' | 'one' | 'pages';
 export interface Repertoire {
   readonly shapesByView: Readonly<Record<string, Shape>>;
   readonly policies: readonly string[];
-  /** W66. Whether a new row has the values of the optimistic response offline. */
+  /** Whether a new row has the values of the optimistic response offline. */
   readonly keepsGuesses?: boolean;
 }
 
@@ -157,11 +157,11 @@ export const growingStory = (view: string, policy: string): Step[] =>
 
 /** The user adds rows to a first page while its view is away, or has only the library's cache. */
 export const absentGrowingStories = (view: string): Record<string, Step[]> => ({
-  'W63: keeps a row of a page that comes back offline': storyOf(`mount loud network-only, unmount loud,
+  'keeps a row of a page that comes back offline': storyOf(`mount loud network-only, unmount loud,
     mount ${view} cache-first, unmount ${view}, own spam 11, own add 12, cut, mount ${view} cache-first, heal`),
-  'W63: keeps a row that the device cannot place offline': storyOf(`mount ${view} cache-first, unmount ${view},
+  'keeps a row that the device cannot place offline': storyOf(`mount ${view} cache-first, unmount ${view},
     own add 11, cut, mount ${view} cache-first, own vote 9, own add 12, heal, other add 13`),
-  'W63: keeps the rows of a page that comes back again and again': storyOf(`mount ${view} cache-first,
+  'keeps the rows of a page that comes back again and again': storyOf(`mount ${view} cache-first,
     unmount ${view}, own add 11, mount ${view} cache-first, unmount ${view}, own add 12, cut,
     mount ${view} cache-and-network, unmount ${view}, mount ${view} cache-first, heal, own add 13, more ${view}`),
 });
@@ -207,8 +207,8 @@ export const troubleStories = (policy: string): Record<string, Step[]> => ({
   'V25: sign-ins by a token': signInStory('token', policy),
   'V25: sign-ins by a cookie': signInStory('cookie', policy),
   "V25: sign-ins by the app's own mutation": signInStory('mutation', policy),
-  'W66: a field that was never loaded': neverLoadedStory(policy),
-  'V87: a view that was left without a value of the server': leftIncompleteStory(policy),
+  'a field that was never loaded': neverLoadedStory(policy),
+  'a view that was left without a value of the server': leftIncompleteStory(policy),
   'a storage that becomes full': failingStorageStory('full', policy),
   'a write for which a full storage drops a visited query': storyOf(
     `mount loud ${policy}, unmount loud, mount list ${policy}, storage full, own add 11`,

@@ -21,17 +21,17 @@ const apps: readonly (UrqlOptions & { readonly alias?: typeof lowest })[] = [
   { cache: 'normalized', suspense: true, alias: lowest },
 ];
 
-describe('W67: caches, pages and policies', () => {
+describe('caches, pages and policies', () => {
   for (const { cache, suspense, alias } of apps) {
     describeDifferences(`the ${alias ? 'lowest' : 'newest'} urql, ${cache} cache, suspense ${suspense}`, {
       app: 'urql-app.ts',
       alias,
       seeds: 1,
       stories: {
-        'W68: leaves no gap between pages': pagingStory(cache === 'normalized' ? 'merged' : 'stacked', 'cache-first'),
-        ...(cache === 'normalized' && { 'W63: keeps the rows of a first page': growingStory('merged', 'cache-first') }),
+        'leaves no gap between pages': pagingStory(cache === 'normalized' ? 'merged' : 'stacked', 'cache-first'),
+        ...(cache === 'normalized' && { 'keeps the rows of a first page': growingStory('merged', 'cache-first') }),
         ...(cache === 'normalized' && absentGrowingStories('merged')),
-        'V87: new rows with a value of the server': shoutingStory('cache-first'),
+        'new rows with a value of the server': shoutingStory('cache-first'),
         'comes back to a query, which is then live': returningStory('cache-first'),
         ...(alias === undefined && troubleStories('cache-first')),
       },

@@ -1,4 +1,4 @@
-/** V63. Uploads behind a proxy whose routes or limits are wrong for a while. */
+/** Uploads behind a proxy whose routes or limits are wrong for a while. */
 import type { IncomingMessage } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { World } from '../../../world/world.ts';
@@ -14,7 +14,7 @@ const blockedParts = {
   'the pieces and HEAD': ({ method }: IncomingMessage) => method === 'PATCH' || method === 'HEAD',
 };
 
-describe.each([404, 405, 413, 403, 200, 302])('V63: a proxy that answers %i with a page', (answer) => {
+describe.each([404, 405, 413, 403, 200, 302])('a proxy that answers %i with a page', (answer) => {
   it.each(Object.entries(blockedParts))('to %s makes an upload wait with its error', async (_, isBlocked) => {
     await using world = await World.open();
     const { server, proxy, client } = await openScene({
@@ -37,7 +37,7 @@ describe.each([404, 405, 413, 403, 200, 302])('V63: a proxy that answers %i with
   });
 });
 
-it("V63: an upload keeps its offset through a proxy's 404", async () => {
+it("an upload keeps its offset through a proxy's 404", async () => {
   await using world = await World.open();
   const { proxy, device, client } = await openScene();
   device.line.limit(50_000);
@@ -50,7 +50,7 @@ it("V63: an upload keeps its offset through a proxy's 404", async () => {
   expect(uploadedBy(client)).toBeGreaterThan(300_000);
 });
 
-it('V63: an upload backs off if its pieces never reach the replica that began it', async () => {
+it('an upload backs off if its pieces never reach the replica that began it', async () => {
   await using world = await World.open();
   const { site, device, tab } = await openScene({}, { replicas: 2 });
   await tab.close();

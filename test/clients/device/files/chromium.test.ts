@@ -98,7 +98,7 @@ async function holdNext(page: Page, method: string, address: RegExp) {
   };
 }
 
-it('V110: a pause in one tab cuts the upload of the tab that leads, which goes on after resume', async () => {
+it('a pause in one tab cuts the upload of the tab that leads, which goes on after resume', async () => {
   const [ann] = await addJob('roof', 'ann');
   const follower = await openTab(ann, 'roof');
   await synced(follower);
@@ -131,7 +131,7 @@ it('cancels the download of a component that unmounts', async () => {
   await download.aborted();
 });
 
-it('V111: WebCrypto hashes an added file and its download', async () => {
+it('WebCrypto hashes an added file and its download', async () => {
   const [ann] = await addJob('porch', 'ann');
   const page = await openTab(ann, 'porch');
 

@@ -164,7 +164,7 @@ describe('a file that is added offline', () => {
       found: 'application/x-bzip2',
       isPlain: false,
     },
-  ])('V20: keeps its id, and gets the type of its bytes: $what', async ({ bytes, type, found, isPlain }) => {
+  ])('keeps its id, and gets the type of its bytes: $what', async ({ bytes, type, found, isPlain }) => {
     const { ann, bob, job, members } = await newCrew(site);
     const [client, file] = [await ann.syncedTab(app), new File([Uint8Array.from(bytes)], 'scan', { type })];
 
@@ -272,7 +272,7 @@ describe('the files of others', () => {
     await expect(client.files.get(cover.id)).rejects.toThrow('files: true');
   });
 
-  it('V22: leave with the right to read them, also if the device was closed meanwhile', async () => {
+  it('leave with the right to read them, also if the device was closed meanwhile', async () => {
     const { ann, bob, job, board, members } = await newCrew(site);
     const author = await ann.syncedTab(app);
     const id = await snap(author, job, photoOf(1_000));
@@ -289,7 +289,7 @@ describe('the files of others', () => {
     await expect(client.files.get(id)).rejects.toMatchObject({ code: 'ATTACHMENT_NOT_FOUND' });
   });
 
-  it('V22: come and go with the rule of their field, and leave no record behind', async () => {
+  it('come and go with the rule of their field, and leave no record behind', async () => {
     const { ann, bob, job } = await newCrew(site);
     const author = await ann.syncedTab(app);
     const { id } = await author.files.add(photoOf(70), { filename: 'secret.jpg' });
@@ -306,7 +306,7 @@ describe('the files of others', () => {
     expect([await storedBytes(bob), (await stored()).includes('secret.jpg')]).toEqual([0, false]);
   });
 
-  it('V22: are given but not stored if no row of the device names them', async () => {
+  it('are given but not stored if no row of the device names them', async () => {
     const { ann, bob, job } = await newCrew(site);
     const author = await ann.syncedTab(app);
     const id = await snap(author, job, photoOf(600_000));
@@ -342,7 +342,7 @@ describe('the files of others', () => {
 describe('the cache', () => {
   const small = { ...app, fileCacheBytes: 2_500 };
 
-  it('V21: keeps all that the server lacks, and then only what was used last', async () => {
+  it('keeps all that the server lacks, and then only what was used last', async () => {
     const { ann, job } = await newCrew(site);
     const client = await ann.syncedTab(small);
     ann.goOffline();
@@ -361,7 +361,7 @@ describe('the cache', () => {
     expect(await client.files.state(ids[4] ?? '')).toBe('SYNCED');
   });
 
-  it('V21: keeps the files of a form that is not saved yet', async () => {
+  it('keeps the files of a form that is not saved yet', async () => {
     const { ann, job } = await newCrew(site);
     const client = await ann.syncedTab({ ...app, fileCacheBytes: 0 });
     const { id } = await client.files.add(photoOf(1_000));
@@ -371,7 +371,7 @@ describe('the cache', () => {
     expect((await client.execute(addPhoto, { job, image: id })).errors).toBeUndefined();
   });
 
-  it('V21: says so if the files of a scope do not fit, and fetches none twice', async () => {
+  it('says so if the files of a scope do not fit, and fetches none twice', async () => {
     const { ann, bob, job } = await newCrew(site);
     const author = await ann.syncedTab(app);
     for (let count = 0; count < 4; count += 1) await snap(author, job, photoOf(1_000));
@@ -391,7 +391,7 @@ describe('the cache', () => {
     });
   });
 
-  it('V21: evicts a copy, and the only one only by force', async () => {
+  it('evicts a copy, and the only one only by force', async () => {
     const { ann, job } = await newCrew(site);
     const client = await ann.syncedTab(withFiles);
     const { files } = client;

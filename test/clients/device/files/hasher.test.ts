@@ -17,14 +17,14 @@ it.each([
   ['WebCrypto', crypto],
   ['a part of WebCrypto', { subtle: {} }],
   ['no WebCrypto', undefined],
-])('V111: gives the hash of Node with %s', async (_, platform) => {
+])('gives the hash of Node with %s', async (_, platform) => {
   vi.stubGlobal('crypto', platform);
 
   for (const bytes of [0, 1, sliceBytes, sliceBytes + 1, 1_100_000].map(bytesOf))
     expect(await hashWith(new Hasher(undefined), bytes)).toBe(createHash('sha256').update(bytes).digest('hex'));
 });
 
-it('V111: gives the platform no file that is too large for memory', async () => {
+it('gives the platform no file that is too large for memory', async () => {
   const digest = vi.spyOn(crypto.subtle, 'digest');
   const native = vi.fn(() => new Uint8Array(32));
 
@@ -37,7 +37,7 @@ it('V111: gives the platform no file that is too large for memory', async () => 
   }
 });
 
-it('V111: on a slow engine, lets the page work after each turn, however many files it hashes', async () => {
+it('on a slow engine, lets the page work after each turn, however many files it hashes', async () => {
   let now = 0;
   const turnEnds = [now];
   vi.stubGlobal('crypto', undefined);

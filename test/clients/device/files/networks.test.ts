@@ -35,7 +35,7 @@ describe.each([
     hasStreams: true,
   },
   { way: 'the fetch of React Native', behaviour: {}, hasStreams: false },
-])('V61: at 32 kbit/s with a cut each minute, through $way', ({ behaviour, hasStreams }) => {
+])('at 32 kbit/s with a cut each minute, through $way', ({ behaviour, hasStreams }) => {
   it('an upload arrives with little sent twice', async () => {
     const { server, device, client } = await openScene(behaviour, { hasStreams });
     const blob = photoOf(size);
@@ -59,7 +59,7 @@ describe.each([
   });
 });
 
-describe('V61: on a slow line', () => {
+describe('on a slow line', () => {
   it('an upload never begins anew because a load balancer chooses among three replicas at random', async () => {
     const { site, server, proxy, device, client } = await openScene({}, { replicas: 3 });
     const random = world.randomOf('balancer');
@@ -88,7 +88,7 @@ describe('V61: on a slow line', () => {
     expect(device.line.bytes.down).toBeLessThan(1.1 * size);
   });
 
-  it('V22: half a chunk leaves with the right to its file', async () => {
+  it('half a chunk leaves with the right to its file', async () => {
     const { server, member, device, client, share } = await openScene();
     await share(photoOf(size));
     slowDown(device);
@@ -149,7 +149,7 @@ describe('V61: on a slow line', () => {
   });
 });
 
-describe('V62: behind a proxy', () => {
+describe('behind a proxy', () => {
   it.for([413, 403, 'reset'] as const)('an upload arrives although bodies above 8 KiB get %s', async (answer) => {
     const { server, device, client } = await openScene({
       firewall: { blocks: ({ length }) => length > 8_192, answer },
@@ -199,7 +199,7 @@ describe('V62: behind a proxy', () => {
   });
 });
 
-describe.each([404, 502, 'reset', 'hang'] as const)('V63: a firewall that answers %s', (answer) => {
+describe.each([404, 502, 'reset', 'hang'] as const)('a firewall that answers %s', (answer) => {
   it.for([
     { what: 'the pieces', blocks: isUpload },
     { what: 'all requests', blocks: (_: Buffer, { url }: IncomingMessage) => url?.startsWith('/attachments') === true },

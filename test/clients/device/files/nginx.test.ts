@@ -5,7 +5,7 @@ import { temporaryFolder } from '../../../replica/replicas.ts';
 import { openServer } from '../../../servers/tideline.ts';
 import { app, crewSite, hashOf, newCrew, photoOf, snap } from './crew.ts';
 
-it('V62: an upload goes on after lost answers, a download comes in pieces, and a stranger gets nothing', async () => {
+it('an upload goes on after lost answers, a download comes in pieces, and a stranger gets nothing', async () => {
   await using server = await openServer(crewSite);
   await using folder = await temporaryFolder();
   await using nginx = await startNginx(

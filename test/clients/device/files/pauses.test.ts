@@ -78,7 +78,7 @@ describe('a signal', () => {
   });
 });
 
-describe('V110: a pause', () => {
+describe('a pause', () => {
   it('holds a running upload, and nothing else', async () => {
     const { server, device, client } = await openScene();
     const blob = photoOf(size);
@@ -194,7 +194,7 @@ describe('V110: a pause', () => {
   });
 });
 
-it('V111: the option sha256 hashes added and downloaded files', async () => {
+it('the option sha256 hashes added and downloaded files', async () => {
   const { server, device, id } = await withRemotePhoto();
   const sizes: number[] = [];
   const sha256 = (bytes: Uint8Array) => {

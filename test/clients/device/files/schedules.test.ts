@@ -103,7 +103,7 @@ async function work(client: Client, model: Model, random: Random, board: string,
   await random.pick(steps)();
 }
 
-it(`V23: ends as the mutations would in their order, with all files, in ${runs} schedules`, async () => {
+it(`ends as the mutations would in their order, with all files, in ${runs} schedules`, async () => {
   for (let run = seed; run < seed + runs; run += 1) {
     const [random, model, uplink] = [new Random(run), new Model(), new Uplink()];
     const { ann, bob, board, job, otherJob } = await newCrew(site);

@@ -28,7 +28,7 @@ it('goes on with an upload at another replica that shares the bucket', async () 
   for (const one of [client, other]) await one.close();
 });
 
-it('V20: brings a file whose type was wrong from a spoke without its hub to a device there', async () => {
+it('brings a file whose type was wrong from a spoke without its hub to a device there', async () => {
   await using world = await World.open();
   const office = await world.openSite({ settings: crewSite });
   const hub = office.at(0);

@@ -143,7 +143,7 @@ describe('an upload', () => {
     expect([client.status.get().refused, await imagesAt(server, job)]).toMatchObject([[], [{ id }]]);
   });
 
-  it('V21: is made again if the server may have dropped it before its mutation', async () => {
+  it('is made again if the server may have dropped it before its mutation', async () => {
     const [{ ann, job }, uplink] = [await newCrew(site), new Uplink()];
     const client = await ann.syncedTab({ ...app, fetch: uplink.fetch });
     const { id } = await client.files.add(photoOf(10));
@@ -190,7 +190,7 @@ describe("a colleague's file that the device has", () => {
     expect([await imagesAt(server, job), await imagesAt(server, otherJob)]).toMatchObject([[], [{ id }]]);
   });
 
-  it('V22: does not stay once its mutation is refused and dismissed', async () => {
+  it('does not stay once its mutation is refused and dismissed', async () => {
     const { bob, board, members, client } = await sharedPhoto();
     await expel(server, board, members.bob);
 
@@ -204,7 +204,7 @@ describe("a colleague's file that the device has", () => {
   });
 });
 
-describe('V23: while a large file is on its way', () => {
+describe('while a large file is on its way', () => {
   it('unrelated mutations arrive, those with a small file too', async () => {
     const { job, otherJob, client, finish } = await slowCrew();
     const large = await snap(client, job, film());

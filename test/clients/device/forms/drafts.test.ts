@@ -34,7 +34,7 @@ async function openEditor() {
   return { ...field, editor, show, type, finish, changeElsewhere };
 }
 
-describe('V96: a draft', () => {
+describe('a draft', () => {
   it('is saved once after a pause, and then follows the document', async () => {
     const { site, editor, type, changeElsewhere } = await openEditor();
     await type('n', 400);

@@ -27,7 +27,7 @@ async function openNotes() {
   return field;
 }
 
-describe('V95: _pending', () => {
+describe('_pending', () => {
   it.each([
     ['a change', { text: 'new' }],
     ['a write of the same value', { text: 'old' }],
@@ -38,7 +38,9 @@ describe('V95: _pending', () => {
     await world.settled();
     line.delay(200);
 
-    expect((await client.execute(update, { set }, { waitFor: 'device' })).data).toEqual({ updateNote: { note: { _pending: true } } });
+    expect((await client.execute(update, { set }, { waitFor: 'device' })).data).toEqual({
+      updateNote: { note: { _pending: true } },
+    });
     await world.settled();
     for (const ofTab of seen) expect(ofTab).toEqual([false, true, false].map(marked));
     expect(await asAdmin(site.at(0), marks)).toEqual(marked(false));

@@ -15,7 +15,7 @@ const forbidden = 'mutation { createNote(note: { _id: "f", job: "cellar" }) { no
 const unlisted = { listRefusals: false };
 const pending = { source: 'device', pending: true };
 
-describe.each(['sends', 'follows'])('V94: in the tab that %s, a mutation', (role) => {
+describe.each(['sends', 'follows'])('in the tab that %s, a mutation', (role) => {
   async function openTabs() {
     const field = await openField();
     const leader = field.openTab().client;
@@ -212,7 +212,7 @@ describe.each(['sends', 'follows'])('V94: in the tab that %s, a mutation', (role
 it.each([
   ['device', 'server', 'FORBIDDEN'],
   ['server', 'device', undefined],
-] as const)('V94: under a client that waits for the %s, a mutation waits for the %s', async (usual, waitFor, code) => {
+] as const)('under a client that waits for the %s, a mutation waits for the %s', async (usual, waitFor, code) => {
   const { client } = await openField({ waitFor: usual });
   const result = await client.execute(forbidden, {}, optionsIn({ waitFor }));
 
@@ -229,7 +229,7 @@ it.each([
   [unlisted, {}, 0],
   [unlisted, { listRefusals: true }, 1],
 ] as const)(
-  'V94: under a client with %j, a mutation with %j of a row that the device lacks leaves %i refusals',
+  'under a client with %j, a mutation with %j of a row that the device lacks leaves %i refusals',
   async (options, context, count) => {
     const { world, client } = await openField(options);
     const update = 'mutation { updateReport(id: "gone", set: { text: "new" }) { __typename } }';
@@ -240,7 +240,7 @@ it.each([
   },
 );
 
-it('V94: keeps a retry that fails listed, also with listRefusals: false', async () => {
+it('keeps a retry that fails listed, also with listRefusals: false', async () => {
   const { client } = await openField(unlisted);
   await client.execute(forbidden, {}, { waitFor: 'device' });
   await client.synced();
@@ -249,7 +249,7 @@ it('V94: keeps a retry that fails listed, also with listRefusals: false', async 
   expect(client.status.get().refused).toHaveLength(1);
 });
 
-it('V94: gives the refusal to a tab that slept while another dismissed it', async () => {
+it('gives the refusal to a tab that slept while another dismissed it', async () => {
   const { world, line, tab, client, openTab } = await openField();
   const leader = openTab().client;
   await leader.synced();
@@ -289,7 +289,7 @@ it('calls onShown just before an effect shows, and never without an effect', asy
   expect(calls).toEqual(['watch', 'onShown', 'watch']);
 });
 
-describe('V94: a waiting mutation with a file', () => {
+describe('a waiting mutation with a file', () => {
   async function openCrew() {
     await openWorld();
     const world = World.present;

@@ -63,7 +63,7 @@ it.for(['connected', 'away', 'removed before'])('no storage keeps an erased row 
   for (const { secrets } of stores) expect(await secrets()).toEqual([]);
 });
 
-it('X45: an unsent update comes back without its values, unless it has other work', async () => {
+it('an unsent update comes back without its values, unless it has other work', async () => {
   await using site = await openBoard();
   const { storage, secrets } = storages.folder();
   const ann = await site.user('ann').device({ sync, storage });
@@ -85,7 +85,7 @@ it('X45: an unsent update comes back without its values, unless it has other wor
   expect(await secrets()).toEqual([]);
 });
 
-it('X42: drops a file that a custom mutation has attached outside the scopes', async () => {
+it('drops a file that a custom mutation has attached outside the scopes', async () => {
   await using site = await openBoard();
   const { storage, secrets } = storages.folder();
   const ann = await site.user('ann').device({ storage });
@@ -120,7 +120,7 @@ async function attachedElsewhere(site: Awaited<ReturnType<typeof openBoard>>) {
 
 const newJob = (cover: string) => `mutation { upsertJob(job: { board: "b", cover: "${cover}" }) { __typename } }`;
 
-it.for(['check', 'renewal', 'mutation'])('X46: drops an erased file of another client at its next %s', async (step) => {
+it.for(['check', 'renewal', 'mutation'])('drops an erased file of another client at its next %s', async (step) => {
   await using site = await openBoard();
   const { ann, id, secrets, atServer, expire } = await attachedElsewhere(site);
   if (step === 'renewal') await ann.goOffline().then(expire);
@@ -133,7 +133,7 @@ it.for(['check', 'renewal', 'mutation'])('X46: drops an erased file of another c
   await expect.poll(secrets).not.toContain('secret-file');
 });
 
-it("X46: does not upload a colleague's erased file for an unsent mutation", async () => {
+it("does not upload a colleague's erased file for an unsent mutation", async () => {
   await using site = await openBoard();
   const { id, atServer } = await attachedElsewhere(site);
   const { storage, secrets } = storages.folder();
@@ -150,7 +150,7 @@ it("X46: does not upload a colleague's erased file for an unsent mutation", asyn
   expect(await secrets()).not.toContain('secret-file');
 });
 
-it('X46: uploads and renews an erased file that the user adds again', async () => {
+it('uploads and renews an erased file that the user adds again', async () => {
   await using site = await openBoard();
   const { ann, id, add, atServer, expire } = await attachedElsewhere(site);
   await site.admin.execute(erase).then(site.settled);

@@ -97,7 +97,7 @@ it('X5: tells a device of an upsert whose time precedes the erasure, and keeps n
   expect(JSON.stringify(refused)).not.toContain('Byron');
 });
 
-it('X4: lets a device that is online use an id that was erased after its last change', async () => {
+it('lets a device that is online use an id that was erased after its last change', async () => {
   await using site = await createTestSite({ collections });
   await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
   const device = await site.user('ada').device({ sync });

@@ -28,7 +28,7 @@ async function refused(write: (id: string) => string) {
   return { site, ann, id, atServer };
 }
 
-it.for(Object.entries(writes))('X49: the file of a refused %s goes after an hour', async ([, write]) => {
+it.for(Object.entries(writes))('the file of a refused %s goes after an hour', async ([, write]) => {
   const { site, atServer } = await refused(write);
   expect(await atServer()).toEqual({ attachment: { size: 5 } });
 
@@ -37,7 +37,7 @@ it.for(Object.entries(writes))('X49: the file of a refused %s goes after an hour
   await expect.poll(atServer).toEqual({ attachment: null });
 });
 
-it('X49: a write that needs the file later uploads it again', async () => {
+it('a write that needs the file later uploads it again', async () => {
   const { site, ann, id, atServer } = await refused(writes.dependent);
   await site.clock.advance({ minutes: 61 });
   await expect.poll(atServer).toEqual({ attachment: null });

@@ -27,7 +27,7 @@ const kept = [{ attachment: { size: 5 } }, 'SYNCED'];
 const newJob = (cover: string) => `mutation { upsertJob(job: { board: "b", cover: "${cover}" }) { __typename } }`;
 const newPhoto = (image: string) => `mutation { upsertPhoto(photo: { job: "j", image: "${image}" }) { __typename } }`;
 
-it('X48: the file goes with the values of a refused update', async () => {
+it('the file goes with the values of a refused update', async () => {
   const { ann, id, returnAfterErasure, copies } = await offlineWithPhoto();
   await ann.execute(setJob(`cover: "${id}"`));
 
@@ -36,7 +36,7 @@ it('X48: the file goes with the values of a refused update', async () => {
   await expect.poll(copies).toEqual(gone);
 });
 
-it('X48: the file of a write that keeps its values goes at the dismissal, also offline and over a restart', async () => {
+it('the file of a write that keeps its values goes at the dismissal, also offline and over a restart', async () => {
   const { ann, id, returnAfterErasure, copies } = await offlineWithPhoto();
   await ann.execute(newPhoto(id));
   await returnAfterErasure();
@@ -50,7 +50,7 @@ it('X48: the file of a write that keeps its values goes at the dismissal, also o
   await expect.poll(copies).toEqual(gone);
 });
 
-it.for(['earlier write', 'later write', 'retry'])('X48: the file stays for another document: %s', async (use) => {
+it.for(['earlier write', 'later write', 'retry'])('the file stays for another document: %s', async (use) => {
   const { ann, id, returnAfterErasure, copies } = await offlineWithPhoto();
   if (use === 'earlier write') await ann.execute(newJob(id));
   await ann.execute(use === 'retry' ? newPhoto(id) : setJob(`cover: "${id}"`));
@@ -63,7 +63,7 @@ it.for(['earlier write', 'later write', 'retry'])('X48: the file stays for anoth
   expect(ann.client.status.get().refused).toHaveLength(use === 'retry' ? 0 : 1);
 });
 
-it.for(['b', 'hidden'])('X48: the file goes although the id has a new document on the board %s', async (board) => {
+it.for(['b', 'hidden'])('the file goes although the id has a new document on the board %s', async (board) => {
   const { site, ann, id, copies } = await offlineWithPhoto();
   await ann.execute(setJob(`cover: "${id}"`));
   await site.admin.execute('mutation { erase(collection: "jobs", id: "j") { state } }').then(site.settled);
@@ -77,7 +77,7 @@ it.for(['b', 'hidden'])('X48: the file goes although the id has a new document o
   await expect.poll(copies).toEqual(gone);
 });
 
-it('X48: the file stays if its document was only removed', async () => {
+it('the file stays if its document was only removed', async () => {
   const { site, ann, id, copies } = await offlineWithPhoto();
   await ann.execute(newPhoto(id));
   await site.admin.execute(removeJob);

@@ -129,7 +129,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(frames).toEqual(['10 9', '11 10 9']);
   });
 
-  it("W58: passes each operation once through the app's links, with its live results, and warns of headers", async () => {
+  it("passes each operation once through the app's links, with its live results, and warns of headers", async () => {
     const seen: unknown[] = [];
     const app = await open(
       everything,
@@ -152,7 +152,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(app.warnings).toEqual([expect.stringContaining('x-tenant')]);
   });
 
-  it('W58: sends the headers of an operation that has a request of its own, but never another token', async () => {
+  it('sends the headers of an operation that has a request of its own, but never another token', async () => {
     const app = await open();
     const contextOf = (proof: string) => ({
       headers: { 'X-Proof': proof, Authorization: 'Bearer x', none: undefined },
@@ -176,7 +176,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(app.warnings).toEqual([expect.stringContaining('x-proof')]);
   });
 
-  it('W58: leaves the queries of another API to Apollo, and passes on the error of a link', async () => {
+  it('leaves the queries of another API to Apollo, and passes on the error of a link', async () => {
     let calls = 0;
     const { apollo, warnings } = await open(
       {},
@@ -195,7 +195,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(warnings).toEqual([expect.stringContaining('HttpLink')]);
   });
 
-  it('W58: lets a link of the app send the mutations that have a file', async () => {
+  it('lets a link of the app send the mutations that have a file', async () => {
     const file = new Blob(['text']);
     const sent: unknown[] = [];
     const { apollo, mount, send, world } = await open(everything, ({ ApolloLink, Observable }) => {
@@ -218,7 +218,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect([data, sent, frames]).toEqual([{ uploadAttachment: true }, [file], ['10 9', '11 10 9']]);
   });
 
-  it("W59: keeps the app's own write until the next result", async () => {
+  it("keeps the app's own write until the next result", async () => {
     const { apollo, mount, addElsewhere, world } = await open();
     const { frames } = await mount();
 
@@ -233,7 +233,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     ['device', everything],
     ['server', { sync: [{ collection: 'chats' }, { collection: 'messages', where: { rank: { gt: 10 } } }] }],
   ])('with a list from the %s', (_, options) => {
-    it('W59: shows a row of subscribeToMore once', async () => {
+    it('shows a row of subscribeToMore once', async () => {
       const { mount, addElsewhere, world } = await open(options);
       const { frames, observable } = await mount();
       observable.subscribeToMore({
@@ -247,7 +247,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
       expect(frames).toEqual(['10 9', '11 10 9']);
     });
 
-    it('W60: shows overlapping mutations once, and takes back those that are refused', async () => {
+    it('shows overlapping mutations once, and takes back those that are refused', async () => {
       const { mount, send, world } = await open(options);
       const { frames } = await mount();
 
@@ -264,7 +264,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
       expect(frames).toEqual(['10 9', '11 10 9', kept, `13 ${kept}`, kept, `14 ${kept}`, kept]);
     });
 
-    it('W59: never takes back the update of a queued mutation', async () => {
+    it('never takes back the update of a queued mutation', async () => {
       const { mount, send, world } = await open(options);
       const { frames } = await mount();
 
@@ -282,7 +282,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     ])('whose size is %s', (_, query) => {
       const withNew = (list: unknown, row: unknown) => (textOf(list).includes(textOf(row)) ? list : withRow(list, row));
 
-      it('W63: keeps its size if the app adds no rows to it', async () => {
+      it('keeps its size if the app adds no rows to it', async () => {
         const { mount, addElsewhere, apollo } = await open(options);
         const { frames } = await mount({ query });
         apollo.subscribe({ query: newest }).subscribe(() => {});
@@ -292,7 +292,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
         expect(frames).toEqual(['10 9', '11 10']);
       });
 
-      it('W63: keeps its rows if the cache has one list for all sizes', async () => {
+      it('keeps its rows if the cache has one list for all sizes', async () => {
         const { mount, addElsewhere, apollo, site, world } = await open(options);
         (apollo.cache as InMemoryCache).policies.addTypePolicies({
           Query: { fields: { messages: { keyArgs: false } } },
@@ -309,7 +309,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
         expect(frames).toEqual(['10 9', '11 10 9', '12 11 10 9', '11 10 9 8', '11 10 9+ 8']);
       });
 
-      it('W63: keeps its rows if subscribeToMore adds those that it lacks', async () => {
+      it('keeps its rows if subscribeToMore adds those that it lacks', async () => {
         const { mount, addElsewhere, world } = await open(options);
         const { frames, observable } = await mount({ query });
         observable.subscribeToMore({
@@ -325,7 +325,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
         expect(frames).toEqual(['12 11 10 9']);
       });
 
-      it.each([true, false])('W63: keeps its rows if update adds those that it lacks, guessed: %s', async (guesses) => {
+      it.each([true, false])('keeps its rows if update adds those that it lacks, guessed: %s', async (guesses) => {
         const { mount, apollo, world } = await open(options);
         const { frames } = await mount({ query });
         const guess = { createMessage: { __typename: 'Payload', message: { ...rowOf(11), id: 'guess' } } };
@@ -344,7 +344,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
       });
     });
 
-    it('W63: has no gap and no row twice between pages whose cursor the app computes', async () => {
+    it('has no gap and no row twice between pages whose cursor the app computes', async () => {
       const { mount, addElsewhere, site, world } = await open(options);
       const query = parse(`query ($most: Int = 99) {
         messages(where: { rank: { lte: $most } }, orderBy: { rank: DESC }, first: 3) { nodes { id rank votes } } }`);
@@ -369,7 +369,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
       expect(frames).toEqual(texts);
     });
 
-    it('W61: answers a cached query anew, and offline from the cache', async () => {
+    it('answers a cached query anew, and offline from the cache', async () => {
       const { apollo, addElsewhere, goOffline, mount } = await open(options);
       const ask = async () => textOf((await apollo.query({ query: top })).data);
       await ask();
@@ -424,7 +424,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     },
   );
 
-  it('W60: shows the optimistic response of a mutation that only the server can run', async () => {
+  it('shows the optimistic response of a mutation that only the server can run', async () => {
     const { apollo, mount, world } = await open();
     const { frames } = await mount();
 
@@ -434,7 +434,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(frames).toEqual(['10 9', '10 9+++', '10 9+']);
   });
 
-  it('W61: waits for the sync under network-only, and before it replaces hydrated data', async () => {
+  it('waits for the sync under network-only, and before it replaces hydrated data', async () => {
     const { apollo, mount, site } = await open();
 
     await writeAt(site, { action: 'add', rank: 11 });
@@ -449,7 +449,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
   });
 
   it.each(['cache-first', 'cache-and-network'] as const)(
-    'W62: keeps the pages of a %s query whose own variables take the cursor',
+    'keeps the pages of a %s query whose own variables take the cursor',
     async (fetchPolicy) => {
       const { apollo, mount, addElsewhere, world } = await open();
       const messages = {

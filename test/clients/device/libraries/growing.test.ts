@@ -13,7 +13,7 @@ const range = (from: number, to: number) => Array.from({ length: from - to + 1 }
 describe.each([
   ['newest', (rows: number[]) => rows],
   ['oldest', (rows: number[]) => rows.toReversed()],
-])('W63: a first page with its %s row first', (_, arranged) => {
+])('a first page with its %s row first', (_, arranged) => {
   /** @param most the server refuses a larger size */
   function openList(most = Infinity) {
     const ranks = new Set(range(100, 1));

@@ -1,4 +1,4 @@
-/** V81. Topics and replies have `id: Int!`, and each type counts from 1. */
+/** Topics and replies have `id: Int!`, and each type counts from 1. */
 import { join } from 'node:path';
 import { Client as Urql } from '@urql/core';
 import { cacheExchange as graphcache } from '@urql/exchange-graphcache';

@@ -1,4 +1,4 @@
-/** W62. "Load more" on a connection, without any setting and beside the settings that apps have. */
+/** "Load more" on a connection, without any setting and beside the settings that apps have. */
 import { join } from 'node:path';
 import type { ApolloClient, FieldPolicy } from '@apollo/client';
 import { Client as Urql } from '@urql/core';

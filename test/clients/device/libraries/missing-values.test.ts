@@ -1,5 +1,5 @@
 /**
- * W66. Offline, the device may lack a value. `quote` is non-null and `loud` is nullable, and both need the server. The
+ * Offline, the device may lack a value. `quote` is non-null and `loud` is nullable, and both need the server. The
  * clients have `strictNonNull`, except in the tests that say "by default".
  */
 import { join } from 'node:path';

@@ -112,7 +112,7 @@ function openList(kind: Kind, length: number) {
 }
 
 describe.each(Object.entries(kinds))('pages by %s', (_, kind) => {
-  it('W62, W63: keep their rows while new rows come, and go on from the last row', () => {
+  it('keep their rows while new rows come, and go on from the last row', () => {
     const { ranks, shown, more } = openList(kind, 19);
     more();
 
@@ -136,7 +136,7 @@ describe.each(Object.entries(kinds))('pages by %s', (_, kind) => {
     expect(watches.size).toBe(2);
   });
 
-  it.each([undefined, { list: null }])('W63: keep their rows while a page that has moved gets only %j', (data) => {
+  it.each([undefined, { list: null }])('keep their rows while a page that has moved gets only %j', (data) => {
     const { line, ranks, shown, more } = openList(kind, 19);
     more();
     more();
@@ -173,7 +173,7 @@ describe.each(Object.entries(kinds))('pages by %s', (_, kind) => {
   });
 });
 
-it('W63: a list that has reached its end shows new rows at that end', () => {
+it('a list that has reached its end shows new rows at that end', () => {
   const [kind] = Object.values(kinds);
   const { ranks, shown, more } = openList(kind ?? expect.fail(), 6);
   more();

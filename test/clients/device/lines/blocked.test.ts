@@ -27,7 +27,7 @@ describe('a mutation is refused, and later mutations go on,', () => {
     [200, 'answers 200 (text/html)', 45],
     ['reset', 'fetch failed', 45],
     ['hang', 'does not answer in time', 150],
-  ] as const)('W53: if a firewall meets it with %s', async (answer, cause, seconds) => {
+  ] as const)('if a firewall meets it with %s', async (answer, cause, seconds) => {
     const { world, proxy, client, sentWithin, stored } = await queueBehind({ blocks: isLarge, answer });
     await world.pass(19_000);
     expect(client.status.get().error?.code).toBe('REQUEST_BLOCKED');
@@ -83,7 +83,7 @@ describe('the status', () => {
     },
   );
 
-  it('W57: tells each tab of a large mutation that hangs, until the app cancels it', async () => {
+  it('tells each tab of a large mutation that hangs, until the app cancels it', async () => {
     const { world, proxy, client, openTab, textOf, stored } = await openQueuingField();
     const clients = [client, openTab().client];
     const codes = () => clients.map(({ status }) => status.get().error?.code);

@@ -11,7 +11,7 @@ import { openQueuingField, shownBy, write } from './field.ts';
 const unsentOf = (client: Client) => client.status.get().unsent;
 const isOfB = (body: Buffer) => body.includes('"id":"b"');
 
-it('W54: lists the waiting mutations in all tabs, with the ids of their results and refusals', async () => {
+it('lists the waiting mutations in all tabs, with the ids of their results and refusals', async () => {
   const { world, proxy, client, openTab, sentWithin } = await openQueuingField();
   await openTab().client.synced();
   proxy.behaviour = { firewall: { blocks: isOfB, answer: 403 } };
@@ -42,7 +42,7 @@ describe.each(['sends', 'follows'])('in the tab that %s, cancel', (role) => {
     return role === 'sends' ? { ...field, client: leader, other: field.client } : { ...field, other: leader };
   }
 
-  it('W55: takes a mutation back offline, and hands back what builds on it', async () => {
+  it('takes a mutation back offline, and hands back what builds on it', async () => {
     const { world, device, client, other, stored } = await openTabs();
     device.goOffline();
     await write(other, 'a');

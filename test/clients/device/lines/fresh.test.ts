@@ -24,7 +24,7 @@ async function openOutdated() {
   return field;
 }
 
-describe.each(reads)('V93: the first answer of %s', (_, read) => {
+describe.each(reads)('the first answer of %s', (_, read) => {
   it('has the document that the first catch-up brings, while a list shows at once', async () => {
     const { world, openTab } = await openOutdated();
     const { client } = openTab();

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { collection, defineCollections, string } from '../../../../definitions/language.ts';
 import { World } from '../../../world/world.ts';
 
-it.each([1, 3])('W50: runs each of %i queued custom mutations once, although their resolver is slow', async (count) => {
+it.each([1, 3])('runs each of %i queued custom mutations once, although their resolver is slow', async (count) => {
   await using world = await World.open();
   let calls = 0;
   const callService = () => {

@@ -8,7 +8,7 @@ import { openQueuingField, shownBy, write } from './field.ts';
 const report = '{ report(id: "long") { text } }';
 
 describe('at 32 kbit/s', () => {
-  it('W50: a mutation of 700 kB is sent once, and a query of the server waits for it', async () => {
+  it('a mutation of 700 kB is sent once, and a query of the server waits for it', async () => {
     const { client, line, slowDown, textOf, sentWithin, stored } = await openQueuingField();
     slowDown();
     await write(client, 'large', textOf(700_000));
@@ -60,7 +60,7 @@ describe('at 32 kbit/s', () => {
     expect(line.bytes.down).toBeLessThan(1_100_000);
   });
 
-  it.each([false, true])('W52: 300 mutations cost little more than their bytes (cuts: %s)', async (hasCuts) => {
+  it.each([false, true])('300 mutations cost little more than their bytes (cuts: %s)', async (hasCuts) => {
     const { device, client, line, slowDown, textOf, sentWithin, stored } = await openQueuingField();
     device.goOffline();
     for (let count = 0; count < 300; count += 1) await write(client, `n${count}`, textOf(2_000));
@@ -96,7 +96,7 @@ it('a fast line takes 300 mutations in a few requests', async () => {
 });
 
 describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
-  it.each([0.5, 3, 5.8, 29, 60.2, 62.1, 3_600])('W51: of %d s, a write arrives within 5 s', async (seconds) => {
+  it.each([0.5, 3, 5.8, 29, 60.2, 62.1, 3_600])('of %d s, a write arrives within 5 s', async (seconds) => {
     const { world, tab, client, line, openTab, stored } = await openQueuingField();
     await write(client, 'a');
     await client.synced();
@@ -112,7 +112,7 @@ describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
   });
 });
 
-it('W47: synced() notices a socket that a dead spot has swallowed', async () => {
+it('synced() notices a socket that a dead spot has swallowed', async () => {
   const { world, site, client, line } = await openQueuingField();
   await line.deadSpot(1_000);
   await upsert(site.at(0), 'notes', { _id: 'a', job: 'roof' });

@@ -14,7 +14,7 @@ describe.each(ways)('a move from the %s to the %s', (from, to) => {
     ['cut', { sync: [{ collection: 'seats' }] }],
     ['freeze', { autoSync: true }],
     ['heal', { autoSync: true }],
-  ] as const)('V170: lets two devices see each other within 5 s (the link: %s)', async (fault, options) => {
+  ] as const)('lets two devices see each other within 5 s (the link: %s)', async (fault, options) => {
     await using world = await World.open();
     const { shop, openUser, heal } = await openSites(world);
     const ann = await openUser('ann', from, options);
@@ -62,7 +62,7 @@ describe.each(ways)('a move from the %s to the %s', (from, to) => {
     expect(await ann.storedKeys('outbox write')).toEqual([]);
   });
 
-  it('S66, V173: takes later writes to rows that only the former site has', async () => {
+  it('takes later writes to rows that only the former site has', async () => {
     await using world = await World.open();
     const { shop, openUser, storedAt } = await openSites(world);
     const ann = await openUser('ann', from);
@@ -79,7 +79,7 @@ describe.each(ways)('a move from the %s to the %s', (from, to) => {
     expect([...ann.codes]).toEqual([]);
   });
 
-  it("S64: keeps the removal of a colleague's row that has left the screen with the move", async () => {
+  it("keeps the removal of a colleague's row that has left the screen with the move", async () => {
     await using world = await World.open();
     const { shop, openUser, heal, storedAt } = await openSites(world);
     const ann = await openUser('ann', from);
@@ -105,7 +105,7 @@ describe.each(ways)('a move from the %s to the %s', (from, to) => {
     expect(ann.client.status.get()).toMatchObject({ waiting: 0, refused: [], lost: [], error: undefined });
   });
 
-  it("V174: lets other mutations pass an edit of a colleague's row that the site lacks", async () => {
+  it("lets other mutations pass an edit of a colleague's row that the site lacks", async () => {
     await using world = await World.open();
     const { shop, openUser, heal, storedAt } = await openSites(world);
     const ann = await openUser('ann', from);

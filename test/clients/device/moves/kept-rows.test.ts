@@ -20,7 +20,7 @@ async function sellAndMove(world: World) {
   return { ...sites, bob };
 }
 
-it('V175: shows the edit once throughout, also after a reload', async () => {
+it('shows the edit once throughout, also after a reload', async () => {
   await using world = await World.open();
   const { bob, heal, storedAt } = await sellAndMove(world);
   expect(bob.screens).toEqual([first, `${first} c:0+0`, `${first} c:0+1`]);
@@ -35,7 +35,7 @@ it('V175: shows the edit once throughout, also after a reload', async () => {
   expect(await storedAt('hub')).toBe(`${first} c:0+1`);
 });
 
-it('V175: drops the row with its cancelled edit, and gets it again from the site', async () => {
+it('drops the row with its cancelled edit, and gets it again from the site', async () => {
   await using world = await World.open();
   const { bob, heal } = await sellAndMove(world);
 
@@ -46,7 +46,7 @@ it('V175: drops the row with its cancelled edit, and gets it again from the site
   expect(bob.screens.at(-1)).toBe(`${first} c:0+0`);
 });
 
-it('V175: has the row of the former site after its return there', async () => {
+it('has the row of the former site after its return there', async () => {
   await using world = await World.open();
   const { bob } = await sellAndMove(world);
 

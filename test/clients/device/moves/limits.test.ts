@@ -28,7 +28,7 @@ it.each([
   expect([...ann.codes]).toEqual([]);
 });
 
-it('V171: keeps a mutation whose first answer was lost, through two moves', async () => {
+it('keeps a mutation whose first answer was lost, through two moves', async () => {
   await using world = await World.open();
   const { shop, openUser } = await openSites(world);
   const ann = await openUser('ann', 'shop');
@@ -83,7 +83,7 @@ it('answers a query at the server although the last write is at the other site',
   expect([data, errors]).toEqual([{ viewer: { subject: 'ann' } }, undefined]);
 });
 
-it('V171: keeps a limited number of mutations, and none for one address', async () => {
+it('keeps a limited number of mutations, and none for one address', async () => {
   await using world = await World.open();
   const { shop, hub, openUser, heal } = await openSites(world);
   const ann = await openUser('ann', 'hub');
@@ -104,7 +104,7 @@ it('V171: keeps a limited number of mutations, and none for one address', async 
   expect([...ann.codes]).toEqual([]);
 });
 
-it('V171: forgets the mutations of a row that is erased', async () => {
+it('forgets the mutations of a row that is erased', async () => {
   await using world = await World.open();
   const { hub, openUser } = await openSites(world);
   const ann = await openUser('ann', 'hub');
@@ -116,7 +116,7 @@ it('V171: forgets the mutations of a row that is erased', async () => {
   expect(JSON.stringify([...(await ann.device.storage.read(''))])).not.toContain('987654');
 });
 
-it('V171: brings back nothing that a restore has taken', async () => {
+it('brings back nothing that a restore has taken', async () => {
   await using world = await World.open();
   const { hub, shop, depot, openUser } = await openSites(world);
   const ann = await openUser('ann', 'hub');

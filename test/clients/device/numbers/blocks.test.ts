@@ -30,7 +30,7 @@ const posting = (body: string, headers = {}) => ({
 const use = async (user: Pick<TestUser, 'fetch'>, holder: string, id: string, number: number) =>
   await outcomeOf(await user.fetch('/graphql', posting(numberedBody(holder, id, number))));
 
-it('C28: gives each device other numbers, and the same ones however often it asks', async () => {
+it('gives each device other numbers, and the same ones however often it asks', async () => {
   await using site = await createTestSite({ collections: forum(2) });
   const ann = site.user('ann', member);
 
@@ -42,7 +42,7 @@ it('C28: gives each device other numbers, and the same ones however often it ask
   expect(await reserve(ann, 'phone')).toEqual([1, 7]);
 });
 
-it('C29: accepts a number only from the block of its user and device, and only once', async () => {
+it('accepts a number only from the block of its user and device, and only once', async () => {
   await using site = await createTestSite({ collections: forum(2) });
   const ann = site.user('ann', member);
   const bob = site.user('bob', member);
@@ -64,7 +64,7 @@ it('C29: accepts a number only from the block of its user and device, and only o
   expect(await reserve(ann, 'phone')).toEqual([2, 5]);
 });
 
-it('C29: a number that the admin has given to a document leaves its block', async () => {
+it('a number that the admin has given to a document leaves its block', async () => {
   await using site = await createTestSite({ collections: forum(2) });
   const ann = site.user('ann', member);
   await reserve(ann, 'phone');
@@ -75,7 +75,7 @@ it('C29: a number that the admin has given to a document leaves its block', asyn
   expect(await reserve(ann, 'phone')).toEqual([2, 3]);
 });
 
-it('C29: a replica that lacks the block does not refuse its numbers', async () => {
+it('a replica that lacks the block does not refuse its numbers', async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: forum(2), settings, replicas: 2 });
   const headers = { authorization: `Bearer ${await memberToken('ann')}` };
@@ -92,7 +92,7 @@ it('C29: a replica that lacks the block does not refuse its numbers', async () =
   expect(await numbersAt(site.at(1))).toEqual({ a: 1 });
 });
 
-it('C28: only a signed-in user who may create reserves, and only in a sequence with reserve', async () => {
+it('only a signed-in user who may create reserves, and only in a sequence with reserve', async () => {
   await using site = await createTestSite({ collections: forum(2) });
   const guest = site.user('guest');
 
@@ -103,7 +103,7 @@ it('C28: only a signed-in user who may create reserves, and only in a sequence w
   expect(await reserve(site.user('ann', member), 'phone')).toEqual([1, 2]);
 });
 
-it('C28: a user who may not read the number reserves none', async () => {
+it('a user who may not read the number reserves none', async () => {
   const number = sequence({ reserve: 2, read: role('member') });
   const topics = collection('Topic', { number }, { access: { read: signedIn, create: signedIn } });
   await using site = await createTestSite({ collections: defineCollections({ topics }) });
@@ -112,7 +112,7 @@ it('C28: a user who may not read the number reserves none', async () => {
   expect(await reserve(site.user('ann', member), 'phone')).toEqual([1, 2]);
 });
 
-it('C28: a user has a bounded number of blocks, and a new device inherits one that has been idle for long', async () => {
+it('a user has a bounded number of blocks, and a new device inherits one that has been idle for long', async () => {
   await using site = await createTestSite({ collections: forum(1) });
   const ann = site.user('ann', member);
   for (let count = 1; count <= reserveLimits.blocksPerUser; count += 1)

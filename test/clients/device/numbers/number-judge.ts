@@ -17,7 +17,7 @@ export class NumberJudge {
 
   /**
    * Call it with all topics of a site, before anything can remove one. A mutation that has run at two sites shows twice
-   * at the spoke until the hub has dropped its second run (S8). That copy must have another number than the first.
+   * at the spoke until the hub has dropped its second run. That copy must have another number than the first.
    */
   observe(topics: readonly Topic[]): void {
     const numbers = new Set<number>();

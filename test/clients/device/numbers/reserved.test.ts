@@ -20,7 +20,7 @@ async function openForum(world: World, reserve = 4) {
   return { site, server, proxy, backup, add, comeBack, ...ann };
 }
 
-it('C29: each kind of mutation shows the number that its document keeps, also after an offline restart', async () => {
+it('each kind of mutation shows the number that its document keeps, also after an offline restart', async () => {
   await using world = await World.open();
   const { server, device, tab, client, add, comeBack } = await openForum(world, 5);
   device.goOffline();
@@ -48,7 +48,7 @@ it('C29: each kind of mutation shows the number that its document keeps, also af
   expect([refusalsOn(restarted), world.errors]).toEqual([[], []]);
 });
 
-it('C31: tabs that create at the same time give different numbers', async () => {
+it('tabs that create at the same time give different numbers', async () => {
   await using world = await World.open();
   const { server, device, client, comeBack } = await openForum(world);
   const other = device.openTab(appOptions).client;
@@ -69,7 +69,7 @@ it('C31: tabs that create at the same time give different numbers', async () => 
   expect(await numbersAt(server)).toEqual({ a, b, c, d });
 });
 
-it('C31: a device refills its block by itself, at the first start and whenever half of it is used', async () => {
+it('a device refills its block by itself, at the first start and whenever half of it is used', async () => {
   await using world = await World.open();
   const { proxy, device: first } = await openForum(world);
   const device = await world.openDevice({ name: 'second', server: proxy, token: first.token });
@@ -97,7 +97,7 @@ it('leaves further numbers to the server once the block is used up', async () =>
   expect(await create(client, 'c')).toBe(3);
 });
 
-it('C31: loses no number to a mutation that fails on the device, or that is cancelled', async () => {
+it('loses no number to a mutation that fails on the device, or that is cancelled', async () => {
   await using world = await World.open();
   const { device, client, comeBack } = await openForum(world, 1);
   device.goOffline();
@@ -111,7 +111,7 @@ it('C31: loses no number to a mutation that fails on the device, or that is canc
   expect(await create(client, 'kept')).toBe(1);
 });
 
-it('C31: the retry of a refused mutation has its number', async () => {
+it('the retry of a refused mutation has its number', async () => {
   await using world = await World.open();
   const { server, client } = await openForum(world);
   await create(client, 'spam');
@@ -221,7 +221,7 @@ describe('at linked sites', () => {
     ['north', 'hub'],
     ['north', 'south'],
     ['north', 'north'],
-  ] as const)('C30: a number from the %s site holds at the %s site', async (from, to) => {
+  ] as const)('a number from the %s site holds at the %s site', async (from, to) => {
     await using world = await World.open();
     const hub = await world.openSite({ collections: forum(4), settings });
     const north = await hub.openSpoke('north', { kind: 'branch' });
@@ -241,7 +241,7 @@ describe('at linked sites', () => {
     expect(refusalsOn(client)).toEqual([]);
   });
 
-  it('C30: a mutation stays queued while its spoke is cut off from the hub', async () => {
+  it('a mutation stays queued while its spoke is cut off from the hub', async () => {
     await using world = await World.open();
     const hub = await world.openSite({ collections: forum(4), settings });
     const north = await hub.openSpoke('north', { kind: 'branch' });

@@ -7,7 +7,7 @@ import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
 import { create, forum, memberToken, numbersAt, resolvers, settings } from './forum.ts';
 
-it('C30: if a restored hub gives a number that an absent spoke has used, both topics stay, and it lists them', async () => {
+it('if a restored hub gives a number that an absent spoke has used, both topics stay, and it lists them', async () => {
   allowLoggedError('the hub lacks writes that this spoke has received from it');
   await using world = await World.open();
   const hub = await world.openSite({ collections: forum(4), settings });

@@ -229,15 +229,12 @@ async function simulate(seed: number, steps: number) {
 
 const seeds = Array.from({ length: scaled(2) }, (_, index) => 1_000 * firstSeed + index);
 
-it.for(seeds)(
-  'C28, C29, C30, C31: no number is used twice or changes unheard, and no topic is lost: seed %i',
-  async (seed) => {
-    const { violations, missing, kept } = await simulate(seed, 12);
+it.for(seeds)('no number is used twice or changes unheard, and no topic is lost: seed %i', async (seed) => {
+  const { violations, missing, kept } = await simulate(seed, 12);
 
-    expect({ violations, missing }).toEqual({ violations: [], missing: [] });
-    expect(kept).toBeGreaterThan(5);
-  },
-);
+  expect({ violations, missing }).toEqual({ violations: [], missing: [] });
+  expect(kept).toBeGreaterThan(5);
+});
 
 it('the judge notices a server that accepts any number', async () => {
   using _ = vi.spyOn(Reservations.prototype, 'settle').mockReturnValue(undefined);

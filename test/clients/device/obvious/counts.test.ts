@@ -1,4 +1,4 @@
-/** V160. A count in a shared resolver costs only its number. */
+/** A count in a shared resolver costs only its number. */
 import { beforeEach, expect, it } from 'vitest';
 import { openWorld, settled } from '../../../world/present.ts';
 import { watch } from '../server-values/chat.ts';
@@ -9,7 +9,7 @@ beforeEach(openWorld);
 const removal = (id: string) => `mutation { removeTopic(id: "${id}") { __typename } }`;
 
 it.each(['visit', 'preload', 'preload in a second tab'])(
-  'V160: after a %s and an offline restart, a page beside a count shows new writes',
+  'after a %s and an offline restart, a page beside a count shows new writes',
   async (how) => {
     const { openTab, visit, restartOffline } = await openForum();
     const leader = openTab();
@@ -38,7 +38,7 @@ it.each([
   ['a count that only decides a flag', '{ countFirst { hasMore rows { title } } }', 'true new t1 t2'],
   ['a count for each row', '{ annotated { rows { title } total } }', 'new t1 t2 3'],
   ['counts in fields', '{ feed { rows { title replyCount } } }', 'new 0 t1 3 t2 0'],
-])('V160: the rows stay live beside %s', async (_, query, expected) => {
+])('the rows stay live beside %s', async (_, query, expected) => {
   const { openTab, restartOffline } = await openForum();
   const tab = openTab();
   await tab.client.preload(query);
@@ -49,7 +49,7 @@ it.each([
   expect(await shown(client, query)).toBe(`${expected} (stale)`);
 });
 
-it("V160: a field's page beside its count shows an offline reply", async () => {
+it("a field's page beside its count shows an offline reply", async () => {
   const { openTab, restartOffline } = await openForum();
   const query = '{ topic(id: "t1") { thread { replies { text } total } } }';
   const tab = openTab();
@@ -61,7 +61,7 @@ it("V160: a field's page beside its count shows an offline reply", async () => {
   expect(await shown(client, query)).toBe('a 3 (stale)');
 });
 
-it('V160: a preload has the rows that a resolver reads only because of the real count', async () => {
+it('a preload has the rows that a resolver reads only because of the real count', async () => {
   const { openTab, restartOffline } = await openForum();
   const query = '{ lastPage { rows { title } total } }';
   const tab = openTab();
@@ -73,7 +73,7 @@ it('V160: a preload has the rows that a resolver reads only because of the real 
   expect(await shown(client, query)).toBe('new t20 t19 20 (stale)');
 });
 
-it('V160: a page stays if a row moves into it whose count the server has not given', async () => {
+it('a page stays if a row moves into it whose count the server has not given', async () => {
   const { openTab, restartOffline } = await openForum();
   const query = '{ annotated { rows { title } total } }';
   const tab = openTab();
@@ -85,7 +85,7 @@ it('V160: a page stays if a row moves into it whose count the server has not giv
   expect(await shown(client, query)).toBe('t1 t3 t4 3 (stale) (partial)');
 });
 
-it('V160: a page beside a count opens offline with a moved range', async () => {
+it('a page beside a count opens offline with a moved range', async () => {
   const { openTab, restartOffline } = await openForum();
   const query = 'query ($n: Int!) { before(n: $n) { rows { title } total } }';
   const tab = openTab();
@@ -98,7 +98,7 @@ it('V160: a page beside a count opens offline with a moved range', async () => {
   });
 });
 
-it('V160: online, the number follows the server, and an own write shows at once', async () => {
+it('online, the number follows the server, and an own write shows at once', async () => {
   const { openTab, put, device, restartOffline } = await openForum();
   device.line.delay(20);
   const tab = openTab();
@@ -113,7 +113,7 @@ it('V160: online, the number follows the server, and an own write shows at once'
   expect(await shown(restartOffline(tab), feed)).toBe('new t1 t2 22 (stale)');
 });
 
-it('V160: a device that has all rows counts them itself', async () => {
+it('a device that has all rows counts them itself', async () => {
   const { openTab, device } = await openForum();
   const { client } = openTab({ sync: [{ collection: 'topics' }] });
   await client.preload(feed);
@@ -124,7 +124,7 @@ it('V160: a device that has all rows counts them itself', async () => {
   expect(await shown(client, feed)).toBe('new t1 t2 21');
 });
 
-it('V90: a stored count goes when the user loses a membership', async () => {
+it('a stored count goes when the user loses a membership', async () => {
   const { openTab, put, admin, device, restartOffline, world } = await openForum();
   await put('memberships', { _id: 'guest', board: 'theirs', user: 'ann' });
   const stored = async () =>
@@ -141,7 +141,7 @@ it('V90: a stored count goes when the user loses a membership', async () => {
   expect(await shown(restartOffline(tab), feed)).toBe('t1 t2 t3 20 (stale)');
 });
 
-it('V160: only a device gets the numbers', async () => {
+it('only a device gets the numbers', async () => {
   const { ask } = await openForum();
 
   expect((await ask('{ countFirst { hasMore } }')).data).toEqual({ countFirst: { hasMore: true } });

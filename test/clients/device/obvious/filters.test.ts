@@ -1,4 +1,4 @@
-/** V162. Whatever `find` reads at the server, `autoSync` can load. */
+/** Whatever `find` reads at the server, `autoSync` can load. */
 import { beforeEach, expect, it } from 'vitest';
 import * as t from '../../../../definitions/language.ts';
 import { openWorld } from '../../../world/present.ts';
@@ -120,7 +120,7 @@ async function openThings() {
 
 const pick = 'query ($group: String!, $at: Int!) { pick(group: $group, at: $at) { _id } }';
 
-it.each([...queries])('V162: the device answers each query of %s that find takes', async (group, all) => {
+it.each([...queries])('the device answers each query of %s that find takes', async (group, all) => {
   const { server, openDevice } = await openThings();
   let taken = 0;
   for (const [at, query] of all.entries()) {
@@ -141,7 +141,7 @@ it.each([...queries])('V162: the device answers each query of %s that find takes
   expect(taken).toBeGreaterThan(all.length * 0.8);
 });
 
-it("V162: an app's own scope may test an attachment", async () => {
+it("an app's own scope may test an attachment", async () => {
   const { openDevice } = await openThings();
   const sync = [{ collection: 'things', where: { not: hasImage } }];
   const { client } = (await openDevice('ann')).openTab({ sync, resolvers });
@@ -159,7 +159,7 @@ it.each([
   [{ ...hasImage, state: { eq: 'OPNE' } }, /OPNE/],
   [{ whole: { equals: 1 } }, /equals/],
   [{ image: { exist: true } }, /where\.image\.exist/],
-])("V162: a mistake in an app's own scope is still refused: %j", async (where, message) => {
+])("a mistake in an app's own scope is still refused: %j", async (where, message) => {
   const { openDevice } = await openThings();
   const { client } = (await openDevice('ann')).openTab({ sync: [{ collection: 'things', where }] });
 

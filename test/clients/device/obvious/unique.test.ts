@@ -1,4 +1,4 @@
-/** V161. A row on the device answers for its unique values. */
+/** A row on the device answers for its unique values. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import * as t from '../../../../definitions/language.ts';
 import { openWorld, settled } from '../../../world/present.ts';
@@ -19,7 +19,7 @@ async function restartedWithList() {
   return { ...forum, client: forum.restartOffline(tab) };
 }
 
-describe('V161: after an offline restart with a list', () => {
+describe('after an offline restart with a list', () => {
   it('shared and generated queries find its rows by number and by slug', async () => {
     const { client } = await restartedWithList();
 
@@ -66,7 +66,7 @@ describe('V161: after an offline restart with a list', () => {
   });
 });
 
-it('V161: a screen that a list has answered stays live when its row leaves the list', async () => {
+it('a screen that a list has answered stays live when its row leaves the list', async () => {
   const { openTab, admin, restartOffline } = await openForum();
   const tab = openTab();
   await tab.client.preload(list);
@@ -124,7 +124,7 @@ it.each([
   ['seat: { eq: 1 }', false],
   ['ticket: { eq: 2 }', false],
   ['teamId: { in: ["x", "y"] }, seat: { in: [1, 2] }', false],
-])('V161: whether held rows answer { %s } is %s', async (where, isAnswered) => {
+])('whether held rows answer { %s } is %s', async (where, isAnswered) => {
   const server = (await World.present.openSite({ collections })).at(0);
   const write = `mutation ($people: [PersonInput!]!) {
     upsertTeams(documents: [{ _id: "x", name: "X" }, { _id: "y", name: "Y" }]) { __typename }

@@ -1,4 +1,4 @@
-/** S60, S61. A request runs at two sites that stay apart for longer than a log keeps its idempotency keys. */
+/** S60. A request runs at two sites that stay apart for longer than a log keeps its idempotency keys. */
 import { expect, it } from 'vitest';
 import { requestRecordLimits, transactionLimits } from '../../../../common/limits/transactions.ts';
 import { hubRequestsCollection, requestRecordsCollection } from '../../../../replica/sites/requests/request-records.ts';
@@ -36,7 +36,7 @@ async function reportsOf({ hub }: Tills): Promise<string> {
   return JSON.stringify(await asAdmin(hub.at(0), '{ replica { refusedWrites { nodes { reason } } } }'));
 }
 
-it('S61: a request counts once after an outage of ten days, and the hub then drops its record', async () => {
+it('a request counts once after an outage of ten days, and the hub then drops its record', async () => {
   await using world = await World.open();
   const tills = await openTills(world);
   const { hub, send, cut, heal, expectEverywhere } = tills;
@@ -61,7 +61,7 @@ it('S61: a request counts once after an outage of ten days, and the hub then dro
   expect(idsIn(hub, requestRecordsCollection)).toEqual(['horizon']);
 });
 
-it('S61: past the limit, the operator learns that a request may have counted twice', async () => {
+it('past the limit, the operator learns that a request may have counted twice', async () => {
   await using world = await World.open();
   const tills = await openTills(world);
   const { hub, send, cut, heal } = tills;
@@ -79,7 +79,7 @@ it('S61: past the limit, the operator learns that a request may have counted twi
   expect(await reportsOf(tills)).toContain('may have counted twice');
 });
 
-it('S61: a quiet spoke refuses a retry whose record the hub has dropped', async () => {
+it('a quiet spoke refuses a retry whose record the hub has dropped', async () => {
   await using world = await World.open();
   const tills = await openTills(world);
   const { hub, send, expectEverywhere } = tills;

@@ -1,4 +1,4 @@
-/** S60, S62 to S64. A device sends its writes to sites that cannot reach each other. */
+/** S60. A device sends its writes to sites that cannot reach each other. */
 import { describe, expect, it } from 'vitest';
 import { World } from '../../../world/world.ts';
 import { change, creation, openTills, removal, tea } from './tills.ts';
@@ -11,7 +11,7 @@ const ways = [
 ] as const;
 
 describe.each(ways)('from the %s to the %s', (from, to) => {
-  it('S62: a removal takes both runs of a creation', async () => {
+  it('a removal takes both runs of a creation', async () => {
     await using world = await World.open();
     const { openUser, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);
@@ -26,7 +26,7 @@ describe.each(ways)('from the %s to the %s', (from, to) => {
     expect(ann.client.status.get()).toMatchObject({ refused: [], lost: [], waiting: 0 });
   });
 
-  it('S62: later writes replace both runs of an edit', async () => {
+  it('later writes replace both runs of an edit', async () => {
     await using world = await World.open();
     const { openUser, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);
@@ -41,7 +41,7 @@ describe.each(ways)('from the %s to the %s', (from, to) => {
     await expectEverywhere([{ ...tea, price: 3, count: 5 }]);
   });
 
-  it('S62: a sale with a generated id counts once, and keeps the edit of a colleague', async () => {
+  it('a sale with a generated id counts once, and keeps the edit of a colleague', async () => {
     await using world = await World.open();
     const { openUser, itemsAt, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);
@@ -59,7 +59,7 @@ describe.each(ways)('from the %s to the %s', (from, to) => {
     expect(bob.screens.flat().filter((item) => item._id === 'tea' && Number(item.count) < 9)).toEqual([]);
   });
 
-  it('S62: an ordinary write of a colleague replaces both runs', async () => {
+  it('an ordinary write of a colleague replaces both runs', async () => {
     await using world = await World.open();
     const { openUser, send, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);
@@ -74,7 +74,7 @@ describe.each(ways)('from the %s to the %s', (from, to) => {
     await expectEverywhere([{ _id: 'a', note: 'edited', price: null, count: 1, labels: [] }, tea]);
   });
 
-  it('S63: later writes replace those that the other site has confirmed', async () => {
+  it('later writes replace those that the other site has confirmed', async () => {
     await using world = await World.open();
     const { openUser, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);
@@ -93,7 +93,7 @@ describe.each(ways)('from the %s to the %s', (from, to) => {
     expect(ann.client.status.get()).toMatchObject({ refused: [], lost: [], waiting: 0 });
   });
 
-  it('S63: an earlier removal that arrives last leaves a later creation', async () => {
+  it('an earlier removal that arrives last leaves a later creation', async () => {
     await using world = await World.open();
     const { openUser, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);
@@ -106,7 +106,7 @@ describe.each(ways)('from the %s to the %s', (from, to) => {
     await expectEverywhere([{ _id: 'tea', note: 'new', price: null, count: 0, labels: [] }]);
   });
 
-  it('S64: a removal of a row that only the other site has is not lost', async () => {
+  it('a removal of a row that only the other site has is not lost', async () => {
     await using world = await World.open();
     const { openUser, cut, heal, expectEverywhere } = await openTills(world);
     const ann = await openUser('ann', from);

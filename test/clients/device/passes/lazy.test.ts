@@ -21,7 +21,7 @@ const clientWith =
 it.each([
   ['', 0],
   ['2', 1],
-])('S71: with OFFLINE_PASS_HOURS="%s" a page downloads it %i times', async (hours, expected) => {
+])('with OFFLINE_PASS_HOURS="%s" a page downloads it %i times', async (hours, expected) => {
   const { shop } = await openSites({ settings: { OFFLINE_PASS_HOURS: hours } });
   const till = await openTill('ann', shop);
   let downloads = 0;

@@ -1,4 +1,4 @@
-/** S76, S77. A device with bearer tokens gets, stores, renews and uses its offline pass by itself. */
+/** A device with bearer tokens gets, stores, renews and uses its offline pass by itself. */
 import { beforeEach, expect, it } from 'vitest';
 import { encryptedStorage } from '../../../../clients/encryption/encryption.ts';
 import { joinRoom } from '../../../../clients/presence/room.ts';
@@ -26,7 +26,7 @@ function recorder() {
 }
 
 it.each(['gives the old token', 'throws', 'rejects', 'hangs'] as const)(
-  'S77: two tills sell through an outage, a restart of the spoke and a reload, while accessToken %s',
+  'two tills sell through an outage, a restart of the spoke and a reload, while accessToken %s',
   async (provider) => {
     const { hub, shop } = await openSites();
     const tills = [await openTill('ann', shop), await openTill('bob', shop, hub)] as const;
@@ -84,7 +84,7 @@ it('files and presence use the pass, also without WebSockets', async () => {
   for (const room of rooms) room.leave();
 });
 
-it('S76: a valid token is preferred, also on the socket, as soon as there is one again', async () => {
+it('a valid token is preferred, also on the socket, as soon as there is one again', async () => {
   const { shop } = await openSites();
   const till = await openTill('ann', shop);
   const { requests, fetch } = recorder();
@@ -285,7 +285,7 @@ it('an encrypted storage hides the pass, and gives it to the next page', async (
   expect(JSON.stringify([...(await disk.read(''))])).not.toMatch(/ pass|eyJhbGci/);
 });
 
-it('S71: without OFFLINE_PASS_HOURS a device asks for no pass, and stores nothing of passes', async () => {
+it('without OFFLINE_PASS_HOURS a device asks for no pass, and stores nothing of passes', async () => {
   const { shop } = await openSites({ settings: { OFFLINE_PASS_HOURS: '' } });
   const till = await openTill('ann', shop);
   const { requests, fetch } = recorder();

@@ -109,7 +109,7 @@ describe('a shared mutation', () => {
     ['drop', 'updateJob(id: "a", set: { isDone: true })'],
     ['sign', 'upsertRemark(remark: { _id: "signed-a", crew: "ours", job: "a" })'],
     ['finishAll', 'updateJobs(where: { isDone: { eq: false } }, set: { isDone: true, owner: "ann" })'],
-  ])('V141: %s is listed if its condition fails after %s', async (name, change) => {
+  ])('%s is listed if its condition fails after %s', async (name, change) => {
     await using workshop = await openWorkshop();
     await workshop.queue(name);
     await write(workshop.ann, change);
@@ -123,7 +123,7 @@ describe('a shared mutation', () => {
     ['help', 'updateJob(id: "a", add: { helpers: ["ann", "bob"] })'],
     ['summarize', 'upsertRemark(remark: { crew: "ours", text: "summary" })'],
     ['drop', removeJob],
-  ])('V141: %s is not listed, as its effect holds after %s', async (name, change) => {
+  ])('%s is not listed, as its effect holds after %s', async (name, change) => {
     await using workshop = await openWorkshop();
     await workshop.queue(name);
     await write(workshop.ann, change);
@@ -132,7 +132,7 @@ describe('a shared mutation', () => {
     expect(await workshop.reconnect()).toEqual([]);
   });
 
-  it('V141: skips a visible row that its search has stopped finding, as a write by filter does', async () => {
+  it('skips a visible row that its search has stopped finding, as a write by filter does', async () => {
     await using workshop = await openWorkshop();
     await workshop.queue('finishAll');
     await write(workshop.ann, 'updateJob(id: "a", set: { isDone: true, owner: "ann" })');
@@ -195,7 +195,7 @@ describe('a mutation with an optimistic function', () => {
     return openWorkshop(Object.fromEntries(own), optimistic);
   }
 
-  it.each([dismissBob, moveJob, removeJob])('V142: is refused whole and listed after %s', async (change) => {
+  it.each([dismissBob, moveJob, removeJob])('is refused whole and listed after %s', async (change) => {
     const names = ['take', 'finishAll', 'comment'] as const;
     await using workshop = await openWithOwn(names);
     for (const name of names) await workshop.queue(`own${name}`);
@@ -205,7 +205,7 @@ describe('a mutation with an optimistic function', () => {
     expect(await workshop.stored('job(id: "b") { isDone }')).toEqual({ job: { isDone: false } });
   });
 
-  it('V142: is listed if the admin misses a removed row, and stored if the admin writes a hidden one', async () => {
+  it('is listed if the admin misses a removed row, and stored if the admin writes a hidden one', async () => {
     await using workshop = await openWithOwn(['finish'], true);
     await workshop.queue('ownfinish', 'a');
     await workshop.queue('ownfinish', 'b');
@@ -215,7 +215,7 @@ describe('a mutation with an optimistic function', () => {
     expect(await workshop.stored('job(id: "b") { isDone }')).toEqual({ job: { isDone: true } });
   });
 
-  it('V142: is not refused for rows that the resolver never writes, even if one is gone', async () => {
+  it('is not refused for rows that the resolver never writes, even if one is gone', async () => {
     const own: OwnMutations = { notify: { work: (_, __, { get }) => void get('jobs', 'b') } };
     await using workshop = await openWorkshop(own, {
       notify(_, { update, upsert }) {
@@ -229,7 +229,7 @@ describe('a mutation with an optimistic function', () => {
     expect(await workshop.reconnect()).toEqual([]);
   });
 
-  it('V142: is not refused for rows that its own run hides', async () => {
+  it('is not refused for rows that its own run hides', async () => {
     const leave: OwnMutations[string] = {
       work(_, __, { find, remove }) {
         find('jobs');
@@ -243,7 +243,7 @@ describe('a mutation with an optimistic function', () => {
     expect(await workshop.stored('member(id: "bob") { _id }')).toEqual({ member: null });
   });
 
-  it('V142: may guess a wrong id, which also costs no later search its mutation', async () => {
+  it('may guess a wrong id, which also costs no later search its mutation', async () => {
     await using workshop = await openWorkshop(
       { note: { work: mutations.comment } },
       { note: ({ id }, { upsert }) => void upsert('remarks', { _id: 'guess', crew: 'ours', job: id, text: 'new' }) },
@@ -263,7 +263,7 @@ describe('a list of effects', () => {
     f: { isGuess: false, rows: [{ kind, collection: 'jobs', ids }] },
   });
 
-  it('V142: gets the same answer for a hidden document as for a free id, also if the admin writes it', async () => {
+  it('gets the same answer for a hidden document as for a free id, also if the admin writes it', async () => {
     await using workshop = await openWorkshop({ own: { work: mutations.take, isAdmin: true } });
     async function answersFor(id: string) {
       const answers: unknown[] = [];

@@ -18,7 +18,7 @@ const onRemove = 'removeDependents';
 const inOpenWard = { ward: { is: { name: { eq: 'open' } } } };
 const inChart = signedIn({ chart: { is: inOpenWard } });
 
-/** X12. The check holds the job up at the chart, for as long as its title says so. */
+/** The check holds the job up at the chart, for as long as its title says so. */
 const collections = defineCollections(
   {
     wards: collection('Ward', { name: string() }, { access: { read: signedIn } }),
@@ -73,7 +73,7 @@ async function openOffline(world: World, moment: string, place: string) {
 
 const cases = ['before', 'during', 'after'].flatMap((moment) => ['hub', 'spoke'].map((place) => ({ moment, place })));
 
-it.each(cases)('X51: edits that reach a $place $moment the job lose their values', async ({ moment, place }) => {
+it.each(cases)('edits that reach a $place $moment the job lose their values', async ({ moment, place }) => {
   allowLoggedError('an erasure is held up');
   // The first erasure raises the spoke's format. An append that races with that fails once, and the link opens again.
   allowLoggedError('the site is written in another format');
@@ -90,7 +90,7 @@ it.each(cases)('X51: edits that reach a $place $moment the job lose their values
   expect(refused).toHaveLength(3);
 });
 
-it('X51: so does an edit of a removed dependent, but a mutation with other work keeps its values', async () => {
+it('so does an edit of a removed dependent, but a mutation with other work keeps its values', async () => {
   allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { client, change, eraseAndReconnect } = await openOffline(world, 'during', 'hub');
@@ -103,7 +103,7 @@ it('X51: so does an edit of a removed dependent, but a mutation with other work 
   expect(JSON.stringify(refused).match(/secret|other work/g)).toEqual(['other work']);
 });
 
-it('X51: the first error tells a released client whether the mutation has nothing but erased values', async () => {
+it('the first error tells a released client whether the mutation has nothing but erased values', async () => {
   allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { server, client, eraseAndReconnect } = await openOffline(world, 'during', 'hub');
@@ -124,7 +124,7 @@ it('X51: the first error tells a released client whether the mutation has nothin
   expect(await isOnlyErased(`upsertNote(note: ${note})`, 'upsertNote(note: { text: "other work" })')).toBe(false);
 });
 
-it.each(['before', 'during'])('X51: the file of an edit that arrives %s the job leaves the server', async (moment) => {
+it.each(['before', 'during'])('the file of an edit that arrives %s the job leaves the server', async (moment) => {
   allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { server, client, change, eraseAndReconnect } = await openOffline(world, moment, 'hub');

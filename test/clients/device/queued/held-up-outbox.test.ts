@@ -97,7 +97,7 @@ async function returnWithQueue(collections: ReturnType<typeof defineCollections>
 const withPlugin = (plugin: SitePlugin) => defineCollections({ todos }, { plugins: [plugin] });
 const isEleventh: IsRefused = (text) => text.includes('eleventh');
 
-describe('W90: on a device,', () => {
+describe('on a device,', () => {
   it.each(failures)('a mutation that a plugin keeps refusing by $how is handed back', async ({ plugin, error }) => {
     allowAnswer(503, '/graphql');
     allowLoggedError('the billing service is away');
@@ -167,7 +167,7 @@ describe('W90: on a device,', () => {
   });
 });
 
-it('W90: a row that a plugin keeps refusing at the replication endpoint gets a final error', async () => {
+it('a row that a plugin keeps refusing at the replication endpoint gets a final error', async () => {
   const world = World.present;
   const quota: SitePlugin = {
     onExecute({ args }) {

@@ -1,4 +1,4 @@
-/** V141. A shared resolver may decide otherwise at the server than on the device, and say so itself. */
+/** A shared resolver may decide otherwise at the server than on the device, and say so itself. */
 import { beforeEach, expect, it } from 'vitest';
 import { collection, defineCollections, type Resolvers, string } from '../../../../definitions/language.ts';
 import { openWorld, pass } from '../../../world/present.ts';

@@ -5,7 +5,7 @@ import { World } from '../../../world/world.ts';
 import { dismissNia, mutation, promoteNia, refusalsOf, sync, write } from './clinic.ts';
 import { asAdmin, openClinicIn } from './world.ts';
 
-it.each(['second replica', 'spoke'])('V27, V28, V29, V30: a %s refuses what a killed tab had queued', async (kind) => {
+it.each(['second replica', 'spoke'])('V27, V29, V30: a %s refuses what a killed tab had queued', async (kind) => {
   await using world = await World.open();
   const hub = await openClinicIn(world, 2);
   const server = kind === 'spoke' ? (await hub.openSpoke('north', { kind: 'branch' })).at(0) : hub.at(1);

@@ -32,7 +32,7 @@ it('V31: without a history, a result names no transaction', async () => {
   expect(await write(clinic.device, 'removeWard(id: "w")')).toBeUndefined();
 });
 
-it('H12: the history of a removed team has its removal, for the remover alone', async () => {
+it('the history of a removed team has its removal, for the remover alone', async () => {
   await using clinic = await openClinic();
   await write(clinic.device, 'removeWard(id: "w")');
   await clinic.reconnect();

@@ -9,7 +9,7 @@ import { asAdmin, openClinicIn } from './world.ts';
 
 const hireZoe = 'upsertPost(post: { _id: "w-zoe", ward: "w", user: "zoe" })';
 
-it('V28: a replica that is cut off judges by the removals in its journal', async () => {
+it('a replica that is cut off judges by the removals in its journal', async () => {
   await using world = await World.open();
   const server = (await openClinicIn(world)).at(0);
   const token = await tokenOf({ sub: 'ann' });
@@ -38,7 +38,7 @@ it('V28: a replica that is cut off judges by the removals in its journal', async
   expect(await send('upsertJob(job: { _id: "j" })', beforeCut)).toBeUndefined();
 });
 
-it('V32: without history, no upsert brings back a membership whose removal its client has missed', async () => {
+it('without history, no upsert brings back a membership whose removal its client has missed', async () => {
   await using clinic = await openClinic({ hasHistory: false });
   await write(clinic.site.admin, 'promote(ward: "far", user: "zoe")');
   await write(clinic.site.admin, dismissNia, 'removePost(id: "far-zoe")');
@@ -66,7 +66,7 @@ async function warningsOf(server: WorldServer, causality: object, ...fields: str
   return server.log.slice(logged).filter(({ level }) => level === 'warn');
 }
 
-it('V32: the log names each creation that is older than all known removals', async () => {
+it('the log names each creation that is older than all known removals', async () => {
   await using world = await World.open();
   const server = (await openClinicIn(world)).at(0);
   const causality = { writtenAt: Date.now() - 31 * 24 * 3_600_000 };
@@ -79,7 +79,7 @@ it('V32: the log names each creation that is older than all known removals', asy
   ]);
 });
 
-it('V32: the log names a document that an upsert creates after a removal which its token lacks', async () => {
+it('the log names a document that an upsert creates after a removal which its token lacks', async () => {
   await using world = await World.open();
   const site = await openClinicIn(world);
   const device = await world.openDevice({ name: 'ann', server: site.at(0), token: await tokenOf({ sub: 'ann' }) });

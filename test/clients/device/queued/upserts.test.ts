@@ -58,7 +58,7 @@ it('V27: a hidden document gets the refusal of a missing one, and a malformed li
   expect(await upsert('w', { shown: 'wards w' })).toBe('BAD_USER_INPUT');
 });
 
-it('V28: a form that was opened before the removal edits, and does not create', async () => {
+it('a form that was opened before the removal edits, and does not create', async () => {
   await using clinic = await openClinic();
   await write(clinic.bob, dismissNia);
   await clinic.reconnect();
@@ -68,7 +68,7 @@ it('V28: a form that was opened before the removal edits, and does not create', 
   expect(await clinic.reconnect()).toEqual(['DOCUMENT_NOT_FOUND']);
 });
 
-it('V28: own code writes anew a removed document that the user could not read', async () => {
+it('own code writes anew a removed document that the user could not read', async () => {
   await using clinic = await openClinic();
   await write(clinic.site.admin, 'promote(ward: "far", user: "zoe")', promoteNia);
   await clinic.reconnect();
@@ -80,21 +80,18 @@ it('V28: own code writes anew a removed document that the user could not read', 
   expect(await clinic.stored('posts', 'far-zoe')).toMatchObject({ user: 'zoe' });
 });
 
-it.each(['recent history', 'versions', 'times'])(
-  'V28: judges the upserts of a released client by %s',
-  async (source) => {
-    await using clinic = await openClinic({ hasHistory: source === 'versions' });
-    const edit = clinic.queueAsReleased(promoteNia);
-    const genericEdit = clinic.queueAsReleased('upsert(collection: "notes", document: { _id: "n", chart: "d" })');
-    await write(clinic.bob, dismissNia, 'removeChart(id: "c")', 'upsertJob(job: { _id: "k" })');
-    await write(clinic.bob, 'removeJob(id: "k")');
-    expect(await clinic.queueAsReleased('removeJob(id: "j")')()).toBeUndefined();
-    await clinic.site.clock.advance({ seconds: 1 });
-    if (source !== 'recent history') await clinic.site.deploy(collections);
+it.each(['recent history', 'versions', 'times'])('judges the upserts of a released client by %s', async (source) => {
+  await using clinic = await openClinic({ hasHistory: source === 'versions' });
+  const edit = clinic.queueAsReleased(promoteNia);
+  const genericEdit = clinic.queueAsReleased('upsert(collection: "notes", document: { _id: "n", chart: "d" })');
+  await write(clinic.bob, dismissNia, 'removeChart(id: "c")', 'upsertJob(job: { _id: "k" })');
+  await write(clinic.bob, 'removeJob(id: "k")');
+  expect(await clinic.queueAsReleased('removeJob(id: "j")')()).toBeUndefined();
+  await clinic.site.clock.advance({ seconds: 1 });
+  if (source !== 'recent history') await clinic.site.deploy(collections);
 
-    expect(await edit()).toBe('DOCUMENT_NOT_FOUND');
-    expect(await genericEdit()).toBe('DOCUMENT_NOT_FOUND');
-    for (const id of ['j', 'k'])
-      expect(await clinic.queueAsReleased(`upsertJob(job: { _id: "${id}" })`)()).toBeUndefined();
-  },
-);
+  expect(await edit()).toBe('DOCUMENT_NOT_FOUND');
+  expect(await genericEdit()).toBe('DOCUMENT_NOT_FOUND');
+  for (const id of ['j', 'k'])
+    expect(await clinic.queueAsReleased(`upsertJob(job: { _id: "${id}" })`)()).toBeUndefined();
+});

@@ -17,7 +17,7 @@ const moves = [
 
 describe.each(moves)('from the $from to the $to, while the link is up', ({ from, to }) => {
   it.each([{ autoSync: true }, { sync: [{ collection: 'seats' }] }])(
-    'W95: an edit replaces the value that its user had seen, with %j',
+    'an edit replaces the value that its user had seen, with %j',
     async (options) => {
       const cabin = await openCabin(from, options);
       cabin.device.goOffline();
@@ -27,7 +27,7 @@ describe.each(moves)('from the $from to the $to, while the link is up', ({ from,
     },
   );
 
-  it('W96: so it does at a site that has gone on since, and is then cut off', async () => {
+  it('so it does at a site that has gone on since, and is then cut off', async () => {
     const cabin = await openCabin(from);
     cabin.device.goOffline();
     await cabin.annWrites(setRow(6));
@@ -38,7 +38,7 @@ describe.each(moves)('from the $from to the $to, while the link is up', ({ from,
     expect(await cabin.seatAt(to)).toEqual({ row: [6], meal: ['soup'] });
   });
 
-  it.each(['hub', 'spoke'] as const)('W95: an unseen edit at the %s stays as a conflict', async (place) => {
+  it.each(['hub', 'spoke'] as const)('an unseen edit at the %s stays as a conflict', async (place) => {
     const cabin = await openCabin(from);
     cabin.device.goOffline();
     await cabin.bobWrites(place, setRow(3));
@@ -47,7 +47,7 @@ describe.each(moves)('from the $from to the $to, while the link is up', ({ from,
     for (const one of [from, to]) expect(await cabin.seatAt(one)).toEqual({ row: [6, 3], meal: ['fish'] });
   });
 
-  it('W96: an edit settles the conflict that its user had seen', async () => {
+  it('an edit settles the conflict that its user had seen', async () => {
     const cabin = await openCabin(from);
     cabin.spoke.line.cut();
     await cabin.bobWrites('hub', setRow(3));
@@ -63,7 +63,7 @@ describe.each(moves)('from the $from to the $to, while the link is up', ({ from,
     expect(await cabin.seatAt(to)).toEqual({ row: [6], meal: ['fish'] });
   });
 
-  it('W96: a removal takes the row that its user had seen, with its counter and its hidden field', async () => {
+  it('a removal takes the row that its user had seen, with its counter and its hidden field', async () => {
     const cabin = await openCabin(from);
     await cabin.bobWrites('spoke', 'updateSeat(id: "a", increment: { drinks: 1 })');
     cabin.device.goOffline();
@@ -75,7 +75,7 @@ describe.each(moves)('from the $from to the $to, while the link is up', ({ from,
   });
 
   it.each(['set: { meal: "soup" }', 'increment: { drinks: 1 }', 'set: { remark: "loud" }'])(
-    'W96: a removal is refused for the unseen edit %s',
+    'a removal is refused for the unseen edit %s',
     async (edit) => {
       const cabin = await openCabin(from);
       cabin.device.goOffline();
@@ -86,7 +86,7 @@ describe.each(moves)('from the $from to the $to, while the link is up', ({ from,
     },
   );
 
-  it('W96: a write that repeats the seen value keeps its other values, which only the server replaces', async () => {
+  it('a write that repeats the seen value keeps its other values, which only the server replaces', async () => {
     const cabin = await openCabin(from);
     cabin.device.goOffline();
     await cabin.bobWrites('hub', 'updateSeat(id: "a", set: { row: 1, meal: "soup" })');
@@ -114,7 +114,7 @@ describe('the digests of a request', () => {
     return errors?.[0];
   }
 
-  it.each(['loud', 'wrong'])('W96: tell nothing about a hidden field, with the guess "%s"', async (remark) => {
+  it.each(['loud', 'wrong'])('tell nothing about a hidden field, with the guess "%s"', async (remark) => {
     const digests = [...digestsOf([], { row: 1, meal: 'fish', drinks: 2, remark })];
     const error = await removeClaiming([{ row: 'seats a', path: [], digests }]);
     expect(error.extensions.code).toBe('PRECONDITION_FAILED');
@@ -143,7 +143,7 @@ describe.each(moves)('from the $from to the $to, which lacks an edit that the us
     return { ...cabin, heal };
   }
 
-  it('W97: her edit replaces that value, and leaves the other values of that edit', async () => {
+  it('her edit replaces that value, and leaves the other values of that edit', async () => {
     const cabin = await openApart('set: { row: 5, meal: "soup" }');
     await cabin.annWrites(setRow(6));
     expect(await cabin.reach(to)).toEqual([]);
@@ -151,7 +151,7 @@ describe.each(moves)('from the $from to the $to, which lacks an edit that the us
     expect(await cabin.heal()).toEqual({ row: [6], meal: ['soup'] });
   });
 
-  it('W97: a further edit, which she had not seen, stays as a conflict', async () => {
+  it('a further edit, which she had not seen, stays as a conflict', async () => {
     const cabin = await openApart('set: { row: 5 }');
     await cabin.bobWrites(from, setRow(3));
     await cabin.annWrites(setRow(6));
@@ -159,7 +159,7 @@ describe.each(moves)('from the $from to the $to, which lacks an edit that the us
     expect(await cabin.heal()).toEqual({ row: [6, 3], meal: ['fish'] });
   });
 
-  it.each(['set: { meal: "soup" }', 'increment: { drinks: 1 }'])('W97: her removal takes %s', async (edit) => {
+  it.each(['set: { meal: "soup" }', 'increment: { drinks: 1 }'])('her removal takes %s', async (edit) => {
     const cabin = await openApart(edit);
     await cabin.annWrites('removeSeat(id: "a")');
     expect(await cabin.reach(to)).toEqual([]);

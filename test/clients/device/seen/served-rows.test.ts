@@ -9,7 +9,7 @@ beforeEach(openWorld);
 const remarkList = '{ remarks { nodes { text } } }';
 const upsert = 'mutation { upsertRemark(remark: { _id: "leak", text: "Bob" }) { __typename } }';
 
-describe('V28: an online upsert of a row that a colleague has removed', () => {
+describe('an online upsert of a row that a colleague has removed', () => {
   it('is refused if the network has lost the news of the removal', async () => {
     const { world, device, bob, open, annWrites, deliver, texts } = await openWorkshop(overBudget);
     await open(remarkList);

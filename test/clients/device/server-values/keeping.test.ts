@@ -22,7 +22,7 @@ async function visit(...queries: string[]) {
   return { ...chat, tab, client: tab.client };
 }
 
-describe("V89: with autoSync, the server's values", () => {
+describe("with autoSync, the server's values", () => {
   it.each(['watch', 'execute', 'preload', 'preload in a second tab'])('of a %s outlast a restart', async (how) => {
     const { tab, client, device, openTab } = await visit();
     const leader = how.endsWith('tab') ? await openTab(options) : tab;
@@ -121,7 +121,7 @@ describe("V89: with autoSync, the server's values", () => {
     expect(await stored()).not.toMatch(/foreign/i);
   });
 
-  it('V68: count against the budget when they grow', async () => {
+  it('count against the budget when they grow', async () => {
     const { openTab, put, stored } = await openChat();
     const { client } = await openTab({ autoSync: { bytes: 3_000 } });
     (await watch(client, digest)).stop();
@@ -133,7 +133,7 @@ describe("V89: with autoSync, the server's values", () => {
     expect(await stored()).not.toMatch(/long|one\+two/);
   });
 
-  it('V91: are refreshed at each connection', async () => {
+  it('are refreshed at each connection', async () => {
     const { device, put, stored } = await visit(digest);
     device.goOffline();
     await put('messages', { _id: 'm1', text: 'uno' });
@@ -144,7 +144,7 @@ describe("V89: with autoSync, the server's values", () => {
     expect(await stored()).toContain('uno+two');
   });
 
-  it('V91: are fetched for a new row of an unmounted query', async () => {
+  it('are fetched for a new row of an unmounted query', async () => {
     const { device, put, client } = await visit(list);
 
     await put('messages', { chat: 'ours', n: 4, text: 'four' });
@@ -167,7 +167,7 @@ describe("V89: with autoSync, the server's values", () => {
   });
 });
 
-describe('V90: a stored value of an unmounted query goes', () => {
+describe('a stored value of an unmounted query goes', () => {
   it.each([
     ['its row', [list, picks], remove('m3')],
     ['a membership', [list, picks], 'mutation { removeMembership(id: "ann") { ids } }'],
@@ -242,7 +242,7 @@ describe('V90: a stored value of an unmounted query goes', () => {
   });
 });
 
-describe('V91: online, a stored value loses a removed document', () => {
+describe('online, a stored value loses a removed document', () => {
   const later = Array.from({ length: serverValueLimits.watches }, (_, at) => `{ later${at}: digest }`);
   const oldest = '{ oldest: digest }';
 

@@ -9,7 +9,7 @@ beforeEach(openWorld);
 const authors = '{ messages(orderBy: { n: ASC }) { nodes { author { name } } } }';
 const firstTwo = [{ collection: 'messages', orderBy: [{ n: 'ASC' as const }], first: 2 }];
 
-describe('V83: a field that needs the server', () => {
+describe('a field that needs the server', () => {
   it('is an error at its path offline, beside the rest', async () => {
     const { device, openTab } = await openChat();
     const { client } = await openTab({ sync });
@@ -21,7 +21,7 @@ describe('V83: a field that needs the server', () => {
     expect((await client.execute('{ __typename digest }')).data).toBeUndefined();
   });
 
-  it('V86: shows stored rows beside a list of the server', async () => {
+  it('shows stored rows beside a list of the server', async () => {
     const { device, openTab } = await openChat();
     const { client } = await openTab({ sync });
     const { lines } = await watch(client, '{ message(id: "m1") { text } people { nodes { name } } }');
@@ -32,7 +32,7 @@ describe('V83: a field that needs the server', () => {
     expect(lines).toEqual(['one Ann Bob Cy', 'new Ann Bob Cy (stale)']);
   });
 
-  it('V84: stays with its document without a selected id, as do its errors', async () => {
+  it('stays with its document without a selected id, as do its errors', async () => {
     const { device, openTab, ask } = await openChat();
     const { client } = await openTab({ sync });
     const query = '{ messages(orderBy: { n: ASC }) { nodes { ...M } } } fragment M on Message { big: loud broken }';
@@ -47,7 +47,7 @@ describe('V83: a field that needs the server', () => {
     expect(lines.at(-1)).toBe('TWO null THREE fine ONE fine BAD_USER_INPUT@messages.nodes.0.broken (stale)');
   });
 
-  it('V86: shows a typed message at once, and then with its value', async () => {
+  it('shows a typed message at once, and then with its value', async () => {
     const { client } = await (await openChat()).openTab({ sync });
     const { lines } = await watch(client, list);
 
@@ -62,7 +62,7 @@ describe('V83: a field that needs the server', () => {
     ]);
   });
 
-  it('V87: is a hole once the line is lost', async () => {
+  it('is a hole once the line is lost', async () => {
     const { openTab, device } = await openChat();
     const { client } = await openTab({ sync });
     const { lines } = await watch(client, list);
@@ -74,7 +74,7 @@ describe('V83: a field that needs the server', () => {
     expect(lines.at(-1)).toBe('typed null one ONE two TWO three THREE NOT_SYNCED@messages.nodes.0.loud (stale)');
   });
 
-  it.each(['leads', 'follows'])('V86: never goes back while the user types in a tab that %s', async (role) => {
+  it.each(['leads', 'follows'])('never goes back while the user types in a tab that %s', async (role) => {
     const { openTab, world } = await openChat();
     const { client } = await openTab({ sync });
     if (role === 'follows') await openTab({ sync });
@@ -93,7 +93,7 @@ describe('V83: a field that needs the server', () => {
     expect(lines.at(-1)).toBe('20 T20');
   });
 
-  it("V87: shows another user's message only with its value, also after an outage", async () => {
+  it("shows another user's message only with its value, also after an outage", async () => {
     const { openTab, put, device } = await openChat();
     const { client } = await openTab({ sync });
     const { lines } = await watch(client, list);
@@ -163,7 +163,7 @@ describe('V83: a field that needs the server', () => {
   });
 });
 
-describe("V85: documents within a server's value", () => {
+describe("documents within a server's value", () => {
   it('show edits and removals, also once the confirmation takes the row from the device', async () => {
     const { openTab } = await openChat();
     const { client } = await openTab({ sync: [{ collection: 'messages', where: { n: { lt: 5 } } }] });
@@ -188,7 +188,7 @@ describe("V85: documents within a server's value", () => {
   });
 });
 
-describe('V88: partial', () => {
+describe('partial', () => {
   const texts = '{ messages { totalCount nodes { text } } }';
 
   it('answers from the rows that are there, and only offline', async () => {
@@ -225,7 +225,7 @@ describe('V88: partial', () => {
 });
 
 it.each(['text', 'text loud'])(
-  'V92: a watch of { %s } tells a change that the app first made in its result',
+  'a watch of { %s } tells a change that the app first made in its result',
   async (fields) => {
     const { client } = await (await openChat()).openTab({ sync });
     const { lines, results } = await watch(client, `{ message(id: "m1") { ${fields} } }`);

@@ -111,7 +111,7 @@ const scopes = [
 ];
 
 it.each(ranks(firstSeed, firstSeed + scaled(3)))(
-  'V73, V74: has the rows and edges of each value, with seed %i',
+  'has the rows and edges of each value, with seed %i',
   async (seed) => {
     await using world = await World.open({ seed });
     const { site, device, upsert, openTab, expectStored } = await openChats(world, 3, 40, { sizes: sizesOf(seed) });
@@ -178,7 +178,7 @@ function countReads() {
 }
 
 it.each([false, true])(
-  'V75: reads only what a load finds or an edit touches, with an index of the order: %s',
+  'reads only what a load finds or an edit touches, with an index of the order: %s',
   async (isIndexed) => {
     await using world = await World.open();
     const { device, upsert, openTab, expectStored } = await openChats(world, 50, 2_500, {
@@ -211,7 +211,7 @@ it.each([false, true])(
   60_000,
 );
 
-it('V73: refuses a bad `$each`, a hidden field and too many windows, and keeps the other scopes', async () => {
+it('refuses a bad `$each`, a hidden field and too many windows, and keeps the other scopes', async () => {
   await using world = await World.open();
   const { client } = (await openChats(world, 1, 3)).openTab(latest(ofChats(1_000), 1), latest(ofChats(999), 1));
   const by = (path: string, ...values: unknown[]) => all({ $each: { path: path.split('.'), values } });

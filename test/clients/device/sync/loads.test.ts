@@ -10,7 +10,7 @@ const rowBytes = gzippedBytes(rows);
 const kinds = Object.entries(scopeKinds);
 
 it.each(kinds)(
-  'V34: loads %s at 32 kbit/s with a cut each minute, in 1.5 times what its gzipped rows need',
+  'loads %s at 32 kbit/s with a cut each minute, in 1.5 times what its gzipped rows need',
   async (_, scope) => {
     const { device, openTab, expectInSync } = await openWorkspaces(rows);
     device.line.limit(4_000);
@@ -45,7 +45,7 @@ it('is compressed, and tells its progress and then its time', async () => {
 });
 
 it.each(['leave', 'kill', 'freeze'] as const)(
-  'V35: goes on after the tab has to %s at 80 percent, with later writes',
+  'goes on after the tab has to %s at 80 percent, with later writes',
   async (end) => {
     const { device, openTab, traffic, edit, remove, expectInSync } = await openWorkspaces(rows);
     device.line.limit(100_000);
@@ -62,7 +62,7 @@ it.each(['leave', 'kill', 'freeze'] as const)(
   },
 );
 
-it.each(kinds)('V35: a second tab takes over the load of %s, and both tabs show its progress', async (_, scope) => {
+it.each(kinds)('a second tab takes over the load of %s, and both tabs show its progress', async (_, scope) => {
   const { device, openTab, traffic, expectInSync } = await openWorkspaces(rows);
   device.line.limit(100_000);
   const first = openTab(scope, workspaces).client;
@@ -102,7 +102,7 @@ it('V1: shows no stored piece offline, but takes and sends writes', async () => 
 });
 
 it.each([403, 502, 'reset', 'hang'] as const)(
-  'V34: takes the socket if a firewall meets its request with %s',
+  'takes the socket if a firewall meets its request with %s',
   async (answer) => {
     const { world, site, device, openTab, expectInSync } = await openWorkspaces(200);
     const blocks = (body: unknown) => String(body).includes('TidelineSync');

@@ -85,7 +85,7 @@ it('V36: compares at a new replica, and sends nothing for a change of hidden fie
   expect(await costOfReturn(rows)).toBeLessThan(allowed(10));
 });
 
-it('V124: compares after many writes of another team, and keeps the vote that it made offline', async () => {
+it('compares after many writes of another team, and keeps the vote that it made offline', async () => {
   using _ = vi.spyOn(liveLimits as { resumedChanges: number }, 'resumedChanges', 'get').mockReturnValue(2);
   const { world, site, device, openTab, edit, remove, upsert, expectInSync } = await openWorkspaces(5);
   const { client } = openTab(issues, workspaces);
@@ -134,7 +134,7 @@ it('V36: gets a large difference through a slow line with cuts and reloads, and 
   expect(cost).toBeLessThan(1.6 * gzippedBytes(1_000));
 });
 
-it('V34: leaves a large live change to a load, which is compressed', async () => {
+it('leaves a large live change to a load, which is compressed', async () => {
   const { world, device, openTab, add, costOf, expectInSync } = await openWorkspaces(100);
   const { client } = openTab(issues);
   await client.synced();
@@ -149,7 +149,7 @@ it('V34: leaves a large live change to a load, which is compressed', async () =>
   expect(device.line.webSockets).toBe(1);
 });
 
-it('V34: becomes live although its requests and its socket reach replicas with different definitions', async () => {
+it('becomes live although its requests and its socket reach replicas with different definitions', async () => {
   const { world, site, device, openTab, edit, expectInSync } = await openWorkspaces(100);
   await site.at(0).restart({ collections: definitions({ leastRank: -1, fields: { label: string() } }) });
   const toOther = (_: string, init: RequestInit) => fetch(`${site.at(0).url}/graphql`, init);

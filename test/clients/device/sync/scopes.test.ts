@@ -12,7 +12,7 @@ const listed = (from: number, to: number) => ({ ...issues, where: { _id: { in: r
 const fromDevice = (data: object) => ({ data, extensions: { source: 'device' } });
 const votesOf = (client: Client, rank: number) => client.execute(`{ issue(id: "${idOf(rank)}") { votes } }`);
 
-it('V37: adds and evicts a scope on the same socket, without sending the other scopes again', async () => {
+it('adds and evicts a scope on the same socket, without sending the other scopes again', async () => {
   const { device, openTab, costOf, expectInSync } = await openWorkspaces(1_000);
   const large = listed(0, 900);
   const { client } = openTab(large);
@@ -30,7 +30,7 @@ it('V37: adds and evicts a scope on the same socket, without sending the other s
   expect((await votesOf(client, 900)).extensions.source).toBe('server');
 });
 
-it('V37: shows edits, confirms writes and loads a small scope while a large scope loads', async () => {
+it('shows edits, confirms writes and loads a small scope while a large scope loads', async () => {
   const { world, device, openTab, upsert, edit, remove, expectInSync } = await openWorkspaces(3_000);
   const { client } = openTab(below(5));
   await client.synced();
@@ -53,26 +53,23 @@ it('V37: shows edits, confirms writes and loads a small scope while a large scop
   expect(device.line.webSockets).toBe(1);
 });
 
-it.each(['before', 'after'])(
-  'V38: widens a scope for its difference, if the app evicts the former %s',
-  async (when) => {
-    const { openTab, costOf, expectInSync } = await openWorkspaces(1_000);
-    const { client } = openTab();
-    const former = client.sync(below(900));
-    await client.synced();
+it.each(['before', 'after'])('widens a scope for its difference, if the app evicts the former %s', async (when) => {
+  const { openTab, costOf, expectInSync } = await openWorkspaces(1_000);
+  const { client } = openTab();
+  const former = client.sync(below(900));
+  await client.synced();
 
-    const cost = await costOf(async () => {
-      if (when === 'before') await former.evict();
-      client.sync(below(901));
-      await former.evict();
-      await expectInSync(client, 901, below(901));
-    });
+  const cost = await costOf(async () => {
+    if (when === 'before') await former.evict();
+    client.sync(below(901));
+    await former.evict();
+    await expectInSync(client, 901, below(901));
+  });
 
-    expect(cost).toBeLessThan(0.06 * gzippedBytes(900));
-  },
-);
+  expect(cost).toBeLessThan(0.06 * gzippedBytes(900));
+});
 
-it('V38: keeps a declared scope until its successor has loaded its difference', async () => {
+it('keeps a declared scope until its successor has loaded its difference', async () => {
   const { openTab, edit, costOf, expectInSync } = await openWorkspaces(1_000);
   const former = openTab(below(900), workspaces);
   await former.client.synced();
@@ -90,7 +87,7 @@ it('V38: keeps a declared scope until its successor has loaded its difference', 
   expect(cost).toBeLessThan(0.06 * gzippedBytes(900));
 });
 
-it('V35: resumes an added scope after a kill, and deletes the pieces of an evicted scope', async () => {
+it('resumes an added scope after a kill, and deletes the pieces of an evicted scope', async () => {
   const { device, openTab, traffic, expectInSync } = await openWorkspaces(2_000);
   const first = openTab(below(5));
   await first.client.synced();
@@ -107,7 +104,7 @@ it('V35: resumes an added scope after a kill, and deletes the pieces of an evict
   expect(traffic()).toBeLessThan(gzippedBytes(2_000));
 });
 
-it('V37: adds many scopes at once, of which one is refused', async () => {
+it('adds many scopes at once, of which one is refused', async () => {
   const { world, device, openTab } = await openWorkspaces(100);
   const { client } = openTab(workspaces);
   await client.synced();

@@ -35,7 +35,7 @@ function served(before: SyncState, run: number, hasMore = false): SyncState {
   return heard(state, run, { changes, hasMore, isLast: !hasMore && isLoad(state, run) });
 }
 
-it('V37: ends live with just the wanted scopes, whatever has happened before', async () => {
+it('ends live with just the wanted scopes, whatever has happened before', async () => {
   const names = fc.subarray(['a', 'b', 'c', 'd', 'e', 'f']);
   const kinds = fc.constantFrom('want', 'want', 'grow', 'part', 'whole', 'whole', 'amend', 'lost', 'refused');
   const steps = fc.array(fc.tuple(kinds, names, fc.nat()), { maxLength: 30, size: 'max' });

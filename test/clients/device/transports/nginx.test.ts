@@ -26,7 +26,7 @@ const showsName = (page: Page, name: string) =>
     name,
   );
 
-it('W45: seven tabs sync, write and watch without WebSockets', { timeout: 300_000 }, async () => {
+it('seven tabs sync, write and watch without WebSockets', { timeout: 300_000 }, async () => {
   await using served = await servePage('test/clients/device/tabs-page.ts');
   await using site = await openSite({ ...boardsSite, CORS_ORIGINS: served.url });
   await using folder = await temporaryFolder();

@@ -26,7 +26,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
   ],
   ['refuses the upgrades of React Native', refusing, false],
 ])('behind a proxy that %s', (_, behaviour, hasStreams) => {
-  it('W43, L88: a device syncs, writes, and hears of changes at once', async () => {
+  it('a device syncs, writes, and hears of changes at once', async () => {
     await using scene = await openScene(behaviour);
     const { world, device, card } = scene;
     device.hasStreams = hasStreams;
@@ -109,7 +109,7 @@ it('carries presence and Yjs on a page that may open no WebSocket', async () => 
   expect(String(right.text)).toBe('typed');
 });
 
-it('W44: streams where nothing buffers, and polls again once something does', async () => {
+it('streams where nothing buffers, and polls again once something does', async () => {
   await using scene = await openScene(refusing);
   const { world, proxy } = scene;
   const titles = scene.watchTitle(scene.device.openTab(withoutRows).client);
@@ -155,7 +155,7 @@ it('an idle device makes three requests a minute, and none once WebSockets pass'
   expect([...states]).toEqual([true]);
 });
 
-it('W45: of eight tabs, three keep a request waiting, and all hear of a change', async () => {
+it('of eight tabs, three keep a request waiting, and all hear of a change', async () => {
   await using scene = await openScene(refusing);
   const waiting = new Set<number>();
   const watches = Array.from({ length: 8 }, (_, tab) => {
@@ -175,7 +175,7 @@ it('W45: of eight tabs, three keep a request waiting, and all hear of a change',
   expect(waiting.size).toBe(3);
 });
 
-it('W28: takes a renewed token, reports an expired token, and shows the next user nothing', async () => {
+it('takes a renewed token, reports an expired token, and shows the next user nothing', async () => {
   await using scene = await openScene(buffering);
   const { world, device, ann } = scene;
   const shortToken = () => tokenOf({ sub: ann.name, exp: Math.floor(Date.now() / 1_000) + 100 });

@@ -28,7 +28,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
     return { ...scene, client, titles, line, slowDown };
   }
 
-  it('W42, L86: a result of 1 MB arrives once at 32 kbit/s', async () => {
+  it('a result of 1 MB arrives once at 32 kbit/s', async () => {
     await using scene = await openTab();
     const states = connectedness(scene.client);
     scene.slowDown();
@@ -52,7 +52,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
     expect([scene.titles, ...others].map((titles) => titles.indexOf(megabyte))).toEqual([1, 0, 0]);
   });
 
-  it('W46: it arrives although the line is cut each minute', async () => {
+  it('it arrives although the line is cut each minute', async () => {
     await using scene = await openTab();
     scene.slowDown();
     scene.line.cutEvery(60_000);
@@ -110,7 +110,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
     expect(scene.titles).toEqual(['first', 'second']);
   });
 
-  it('W47: a write that meets a short dead spot brings the subscriptions back, too', async () => {
+  it('a write that meets a short dead spot brings the subscriptions back, too', async () => {
     await using scene = await openTab(appOptions);
     const over = scene.line.deadSpot(6_000);
     await scene.retitle('second');
@@ -123,7 +123,7 @@ describe.each<[string, ProxyBehaviour, boolean]>([
   });
 });
 
-it('L86: pieces are compressed where messages are', async () => {
+it('pieces are compressed where messages are', async () => {
   await using scene = await openScene({}, { COMPRESSION: 'all' });
   await scene.retitle(megabyte);
 

@@ -52,7 +52,7 @@ export function* problemsOf(stored: Stored, edits: readonly Edit[], app: App): G
     if (times > 1) yield `doubled: ${mark} of ${id}`;
     if (times > 0 && isRefused) yield `arrived and refused: ${mark} of ${id}`;
     if (times === 0 && !isRefused && !excuse) yield `lost: ${mark} of ${id}`;
-    // Y3. A document keeps its refused edits.
+    // A document keeps its refused edits.
     if (amount || handedBack.some(({ after }) => after.text === id)) continue;
     if (app.text(id).toString() !== textOf(stored, id))
       yield `differs: text ${id} is ${app.text(id)}, not ${textOf(stored, id)}`;

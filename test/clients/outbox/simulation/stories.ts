@@ -79,7 +79,7 @@ export const stories = {
     run.edit(run.tab(0), 'type', 'tasks');
     await run.reload(run.tab(0), false);
   },
-  async 'a row overtakes the row that it needs, which is of the same millisecond (W7)'(run: Schedule) {
+  async 'a row overtakes the row that it needs, which is of the same millisecond'(run: Schedule) {
     run.gateway.troubleByTarget.set('ann-notes-0', 'INTERNAL_SERVER_ERROR');
     run.edit(run.tab(0), 'insert', 'notes');
     run.edit(run.tab(1), 'insert', 'notes', 'ann-notes-0');

@@ -30,7 +30,7 @@ function groupsOf(all: readonly StoredDocument[], mayShrink = false) {
 }
 
 describe('groups', () => {
-  it('L61: do not depend on the order in which documents come and go', async () => {
+  it('do not depend on the order in which documents come and go', async () => {
     await fc.assert(
       fc.property(documents, documents, (staying, leaving) => {
         const [stay, leave] = [staying, leaving].map((all) =>

@@ -44,7 +44,7 @@ const sets: fc.Arbitrary<KeySet> = fc.letrec<{ set: KeySet }>((tie) => ({
 })).set;
 
 describe('sets of keys', () => {
-  it('L17: have the union, intersection and complement of their keys, as separate intervals in order', async () => {
+  it('have the union, intersection and complement of their keys, as separate intervals in order', async () => {
     await fc.assert(
       fc.property(sets, sets, keys, (a, b, key) => {
         const [inA, inB] = [contains(a, key), contains(b, key)];
@@ -63,7 +63,7 @@ describe('sets of keys', () => {
     );
   });
 
-  it('L17: can hold exactly the strings with a prefix, even if it ends within a surrogate pair', async () => {
+  it('can hold exactly the strings with a prefix, even if it ends within a surrogate pair', async () => {
     await fc.assert(
       fc.property(texts, texts, (beginning, text) => {
         expect(contains(keysStarting(beginning), text)).toBe(text.startsWith(beginning));
@@ -75,7 +75,7 @@ describe('sets of keys', () => {
     );
   });
 
-  it('L17: recognise single keys, and identify them in a map as the order of values does', async () => {
+  it('recognise single keys, and identify them in a map as the order of values does', async () => {
     await fc.assert(
       fc.property(keys, keys, (a, b) => {
         const [sole] = onlyKey(a);
@@ -92,7 +92,7 @@ describe('sets of keys', () => {
 describe('keysOfFilter', () => {
   const written = fc.tuple(documentFields, fc.constantFrom(...ids));
 
-  it('L17: finds covers that lose no match, and exact keys that only matches have', async () => {
+  it('finds covers that lose no match, and exact keys that only matches have', async () => {
     await fc.assert(
       fc.property(written, filters, fc.array(fc.integer({ min: 1, max: 5 })), ([fields, id], filter, costs) => {
         let asked = 0;
@@ -122,7 +122,7 @@ describe('keysOfFilter', () => {
     return found.kind === 'some' ? found.cover?.pieces.map(({ path }) => path[0]) : found.kind;
   };
 
-  it('L17: uses the cheapest condition of an `and`, and all conditions of an `or`', () => {
+  it('uses the cheapest condition of an `and`, and all conditions of an `or`', () => {
     expect(pathsOf({ kind: 'and', filters: [at('a', 1), at('b', 1)] }, { a: 2, b: 1 })).toEqual(['b']);
     expect(pathsOf({ kind: 'or', filters: [at('a', 1), at('b', 1)] }, { a: 2, b: 1 })).toEqual(['a', 'b']);
     expect(pathsOf({ kind: 'or', filters: [at('a', 1), at('c', 1)] }, { a: 2, b: 1 })).toBeUndefined();
@@ -132,7 +132,7 @@ describe('keysOfFilter', () => {
     expect(pathsOf({ kind: 'contains', path: ['a'], value: 1 }, { a: 1 })).toBeUndefined();
   });
 
-  it('L17: recognises filters that can hold for all documents, and for none', () => {
+  it('recognises filters that can hold for all documents, and for none', () => {
     expect(pathsOf({ kind: 'and', filters: [] }, {})).toBe('all');
     expect(pathsOf({ kind: 'or', filters: [] }, {})).toBe('none');
     expect(pathsOf({ kind: 'not', filter: { kind: 'or', filters: [] } }, {})).toBe('all');

@@ -16,7 +16,7 @@ const cars = storeOf({
 const matches = (filter: Filter) => idsOf(things(cars).filter(compileFilter(filter))).sort();
 
 describe('compileFilter', () => {
-  it('L6: matches a missing value only by `exists: false` and `not`', () => {
+  it('matches a missing value only by `exists: false` and `not`', () => {
     const path = ['owner'];
     expect(matches({ kind: 'exists', path, value: false })).toEqual(['bmw']);
     expect(matches({ kind: 'exists', path, value: true })).toEqual(['audi', 'fiat', 'vw']);
@@ -24,20 +24,20 @@ describe('compileFilter', () => {
     expect(matches({ kind: 'not', filter: { kind: 'eq', path, value: 'anna' } })).toEqual(['audi', 'bmw', 'vw']);
   });
 
-  it('L6: treats null as a value that is equal to null', () => {
+  it('treats null as a value that is equal to null', () => {
     expect(matches({ kind: 'eq', path: ['owner'], value: null })).toEqual(['audi']);
     expect(matches({ kind: 'gte', path: ['owner'], value: null })).toEqual(['audi']);
     expect(matches({ kind: 'in', path: ['owner'], values: [null, 'bert'] })).toEqual(['audi', 'vw']);
   });
 
-  it('L7: compares gt, gte, lt and lte within one type', () => {
+  it('compares gt, gte, lt and lte within one type', () => {
     expect(matches({ kind: 'gt', path: ['doors'], value: 3 })).toEqual(['audi', 'vw']);
     expect(matches({ kind: 'lte', path: ['doors'], value: 4 })).toEqual(['audi', 'fiat']);
     expect(matches({ kind: 'gte', path: ['doors'], value: '' })).toEqual(['bmw']);
     expect(matches({ kind: 'gt', path: ['spare'], value: false })).toEqual(['vw']);
   });
 
-  it('L7: compares integers of any size exactly with floats', () => {
+  it('compares integers of any size exactly with floats', () => {
     const numbers = storeOf({
       float: { n: 2 ** 60 },
       same: { n: 2n ** 60n },
@@ -67,7 +67,7 @@ describe('compileFilter', () => {
     expect(matches({ kind: 'or', filters: [] })).toEqual([]);
   });
 
-  it('L6, L7: agrees with the contract, for documents and filters of every type', async () => {
+  it('agrees with the contract, for documents and filters of every type', async () => {
     await fc.assert(
       fc.property(documentFields, fc.constantFrom(...ids), filters, (fields, id, filter) => {
         const store = new Store();

@@ -35,7 +35,7 @@ function listed(reader: Pick<DocumentReader, 'index'>, fields: readonly IndexFie
 const documentIn = (store: Store, id: string) => store.get('things', id) ?? expect.unreachable();
 
 describe('the entries of an index', () => {
-  it('Q11: are sorted field by field, missing fields first, then by id', () => {
+  it('are sorted field by field, missing fields first, then by id', () => {
     const fields = [value('a'), value('b')];
     const documents = { p: { a: 1, b: 'x' }, q: { a: 1 }, r: { b: 'x' }, s: { a: null, b: 2 }, t: { a: 1, b: 'x' } };
 
@@ -48,7 +48,7 @@ describe('the entries of an index', () => {
     ]);
   });
 
-  it('Q10: are one for each distinct member of a list, and one without a key for a text', () => {
+  it('are one for each distinct member of a list, and one without a key for a text', () => {
     const fields = [value('a'), members('b')];
     const documents = { p: { a: 1, b: ['y', 'x', 'y'] }, q: { a: 1, b: [] }, r: { a: 1, b: 'xy' }, s: { a: 1, b: 7 } };
 
@@ -183,7 +183,7 @@ function expectedEntries(reader: DocumentReader, fields: readonly IndexField[]):
   return entries.sort(compareEntries);
 }
 
-describe('Q2: an index of any kind', () => {
+describe('an index of any kind', () => {
   const indexes = [[value('a'), value('b')], [members('b')], [keys('c')], [value('a'), members('b'), value('c')]];
   const id = fc.constantFrom(...'pqrstu');
   const list = fc.array(fc.nat(3), { maxLength: 3 });

@@ -107,7 +107,7 @@ const keys = fc.option(values, { nil: undefined });
 const toggles = fc.array(fc.tuple(ids, keys, fc.boolean()), { maxLength: 120, size: 'max' });
 
 describe('an index in pages', () => {
-  it('X23: keeps no deleted key after a purge, whatever changes between its steps', async () => {
+  it('keeps no deleted key after a purge, whatever changes between its steps', async () => {
     const numbers = fc.array(fc.nat(299), { maxLength: 400, size: 'max' });
     const property = fc.property(fc.integer({ min: 4, max: 12 }), numbers, numbers, (width, deleted, later) => {
       const pages = new CountedPages();
@@ -138,7 +138,7 @@ describe('an index in pages', () => {
     await fc.assert(property, { numRuns: scaled(100) });
   });
 
-  it('L19: equals a sorted array after every change, whatever the size of its pages', async () => {
+  it('equals a sorted array after every change, whatever the size of its pages', async () => {
     await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 6 }),
@@ -171,7 +171,7 @@ describe('an index in pages', () => {
     );
   });
 
-  it('P94: has the changes that wait in its branches, while it grows deep and shrinks to nothing', async () => {
+  it('has the changes that wait in its branches, while it grows deep and shrinks to nothing', async () => {
     const runs = fc.array(fc.tuple(fc.nat(400), fc.nat(150), fc.constantFrom(1, 7), fc.boolean()), { maxLength: 20 });
     await fc.assert(
       fc.property(fc.integer({ min: 2, max: 9 }), runs, (width, all) => {
@@ -198,7 +198,7 @@ describe('an index in pages', () => {
     );
   });
 
-  it('P94: writes far fewer pages than it gets changes, although these are all over it', () => {
+  it('writes far fewer pages than it gets changes, although these are all over it', () => {
     const pages = new CountedPages();
     const index = new PagedIndex(pages);
     for (let at = 0; at < 200_000; at += 1) index.add(scattered(at));
@@ -211,7 +211,7 @@ describe('an index in pages', () => {
     expect(pages.changed.size).toBeLessThan(200);
   });
 
-  it('Q80: has all changes whenever it is read, however far it has come with settling them', async () => {
+  it('has all changes whenever it is read, however far it has come with settling them', async () => {
     const keyOf = (at: number) => [at, `${at % 7}`, [`${at % 7}`, at], undefined, `${at}`][at % 5];
     const run = fc.tuple(fc.nat(5_000), fc.nat(4_000), fc.nat(4), fc.boolean());
     await fc.assert(
@@ -241,7 +241,7 @@ describe('an index in pages', () => {
     );
   });
 
-  it('Q80: builds full leaves from entries that come at once, in any order', () => {
+  it('builds full leaves from entries that come at once, in any order', () => {
     const pages = new CountedPages();
     const index = new PagedIndex(pages);
     for (let at = 0; at < 32_000; at += 1) index.add(scattered(at));

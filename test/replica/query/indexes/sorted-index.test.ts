@@ -15,7 +15,7 @@ const histories = fc.array(fc.array(writes, { minLength: 1, maxLength: 5 }), { m
 const indexedPaths = fc.oneof(paths, fc.constant(['_id']));
 
 describe('a sorted index', () => {
-  it('L19: has every visible document, sorted by key and then by id, after every change', async () => {
+  it('has every visible document, sorted by key and then by id, after every change', async () => {
     await fc.assert(
       fc.property(indexedPaths, histories, values, fc.constantFrom(...ids), (path, history, key, id) => {
         const store = new Store([path]);
@@ -29,7 +29,7 @@ describe('a sorted index', () => {
     );
   });
 
-  it('L20: with an overlay, equals the index of a reader who sees some documents differently, also in several layers', async () => {
+  it('with an overlay, equals the index of a reader who sees some documents differently, also in several layers', async () => {
     const seen = fc.dictionary(fc.constantFrom(...ids), fc.option(documentFields, { nil: undefined }));
     await fc.assert(
       fc.property(

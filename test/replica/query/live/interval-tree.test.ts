@@ -33,7 +33,7 @@ function found(tree: IntervalTree<number>, key: Key): number[] {
 }
 
 describe('IntervalTree', () => {
-  it('L18: finds the members whose intervals contain a key, after any additions and deletions', async () => {
+  it('finds the members whose intervals contain a key, after any additions and deletions', async () => {
     const steps = fc.array(fc.record({ interval: intervals, member: fc.nat(3), comes: fc.boolean() }), {
       maxLength: 60,
     });
@@ -61,7 +61,7 @@ describe('IntervalTree', () => {
     );
   });
 
-  it('L18: stops when the visitor has enough', () => {
+  it('stops when the visitor has enough', () => {
     const tree = new IntervalTree<number>();
     for (let n = 0; n < 100; n += 1) for (const each of keysCompared('gt', n)) tree.add(each, n);
     let sets = 0;

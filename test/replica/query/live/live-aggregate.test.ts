@@ -33,7 +33,7 @@ const fresh = (store: Store, { filter, grouping }: LiveAggregateDefinition) =>
 const shownBy = (aggregate: LiveAggregate) => spelt(groupsIn(aggregate.result));
 
 describe('LiveAggregate', () => {
-  it('L62: equals a fresh evaluation after every turn, sums to the bit, and lists the groups that differ', async () => {
+  it('equals a fresh evaluation after every turn, sums to the bit, and lists the groups that differ', async () => {
     await fc.assert(
       fc.property(histories, groupings, ({ documents, filter, turns, indexed }, grouping) => {
         const store = storeOf(documents, indexed);
@@ -56,7 +56,7 @@ describe('LiveAggregate', () => {
     );
   });
 
-  it('L62: tells when the greatest number is an integer instead of the same float', () => {
+  it('tells when the greatest number is an integer instead of the same float', () => {
     const store = storeOf({ a: { a: 2 ** 60 } });
     const definition = define({ grouping: { groupBy: [], compute: [{ kind: 'max', path: ['a'] }] } });
     const aggregate = atOnce(read(store, definition));
@@ -88,7 +88,7 @@ describe('LiveAggregate', () => {
     );
   });
 
-  it('L67: applies everything that changes while the documents are read', () => {
+  it('applies everything that changes while the documents are read', () => {
     const many = Object.fromEntries(Array.from({ length: 2_000 }, (_, a) => [`d${a}`, { a, b: a % 3 }]));
     const [store, version] = [storeOf(many), storeOf(many)];
     const definition = define({
@@ -109,7 +109,7 @@ describe('LiveAggregate', () => {
     expect(shownBy(step.value)).toEqual(fresh(store, definition));
   });
 
-  it('L68: takes memory for its groups, and for numbers of which it has the least or the greatest', () => {
+  it('takes memory for its groups, and for numbers of which it has the least or the greatest', () => {
     const store = storeOf({ a: { a: 1 } });
     const bytesOf = (compute: GroupingDefinition['compute']) => {
       const aggregate = atOnce(read(store, define({ grouping: { groupBy: [], compute } })));
@@ -124,7 +124,7 @@ describe('LiveAggregate', () => {
     expect(bytesOf([{ kind: 'max', path: ['a'] }])).toEqual([528, 16_528, 528]);
   });
 
-  it('L68: refuses to take more memory than the limit, also if it grows later', () => {
+  it('refuses to take more memory than the limit, also if it grows later', () => {
     const long = 'x'.repeat(liveLimits.liveAggregateBytes / 1_000);
     const grouping = { groupBy: [['a']], compute: [] };
     const store = storeOf({ a: { a: 1 } });

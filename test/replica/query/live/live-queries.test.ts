@@ -39,7 +39,7 @@ const viewOf =
   });
 
 describe('LiveQueries', () => {
-  it('L12: lets readers of equal definitions share one result', () => {
+  it('lets readers of equal definitions share one result', () => {
     const live = new LiveQueries(storeOf({ a: { a: 1 } }));
     const words = (): LiveQueryDefinition =>
       define({
@@ -58,7 +58,7 @@ describe('LiveQueries', () => {
     expect(live.size).toEqual({ queries: 0, readers: 0 });
   });
 
-  it('L12: gives readers of different definitions results of their own', () => {
+  it('gives readers of different definitions results of their own', () => {
     const live = new LiveQueries(new Store());
     const values: Value[] = [1, '1', null, true, [1], 2n ** 60n, String(2n ** 60n), new AttachmentToken('1')];
     const different = [
@@ -80,7 +80,7 @@ describe('LiveQueries', () => {
     expect(live.size.queries).toBe(different.length);
   });
 
-  it('L12: notifies each reader of every change in the turn of `apply`, after all results are at the new version', () => {
+  it('notifies each reader of every change in the turn of `apply`, after all results are at the new version', () => {
     const store = storeOf({ a: { a: 1 }, b: { a: 2 } });
     const live = new LiveQueries(store);
     const notified: string[][] = [];
@@ -94,7 +94,7 @@ describe('LiveQueries', () => {
     expect(notified).toHaveLength(2);
   });
 
-  it('L12: notifies no closed reader, even if another reader closes it during the notification', () => {
+  it('notifies no closed reader, even if another reader closes it during the notification', () => {
     const store = storeOf({ a: { a: 1 } });
     const live = new LiveQueries(store);
     const notified: string[] = [];
@@ -117,7 +117,7 @@ describe('LiveQueries', () => {
     expect(notified).toEqual(['first', 'second', 'second']);
   });
 
-  it('L12: does not notify a reader that opens during a notification of changes that its result already has', () => {
+  it('does not notify a reader that opens during a notification of changes that its result already has', () => {
     const store = storeOf({ a: { a: 1 } });
     const live = new LiveQueries(store);
     const late: ResultChange[] = [];
@@ -137,7 +137,7 @@ describe('LiveQueries', () => {
 
   const many = Object.fromEntries(Array.from({ length: 2_000 }, (_, a) => [`d${a}`, { a, b: a % 3 }]));
 
-  it('L67: reads a result once for all who wait for it', () => {
+  it('reads a result once for all who wait for it', () => {
     const store = storeOf(many);
     const live = new LiveQueries(store);
     const waiting = [0, 1, 2].map(() => live.documents.prepare(define(), viewOf(store)));
@@ -163,7 +163,7 @@ describe('LiveQueries', () => {
       define({ filter: { kind: 'lt', path: ['b'], value: 2 }, order: [{ path: ['a'], direction: 'DESC' }] }),
     ],
     ['a window', define({ order: [{ path: ['a'], direction: 'ASC' }], first: 1_100 })],
-  ])('L67: applies everything that changes while a result is read: %s', (_, definition) => {
+  ])('applies everything that changes while a result is read: %s', (_, definition) => {
     const [store, version] = [storeOf(many, [['a']]), storeOf(many, [['a']])];
     const live = new LiveQueries(store);
     const steps = live.documents.prepare(definition, viewOf(version));
@@ -207,7 +207,7 @@ describe('LiveQueries', () => {
     });
   });
 
-  it('L12: loses no change, whatever the filters say about ids', async () => {
+  it('loses no change, whatever the filters say about ids', async () => {
     const upserts = fc.record({
       kind: fc.constant('upsert'),
       id: fc.constantFrom(...ids),

@@ -34,7 +34,7 @@ function spelt(change: ResultChange | undefined) {
 const nothing = { inserted: [], updated: [], removed: [], moved: [] };
 
 describe('LiveQuery', () => {
-  it('L1, L2, L4: equals a fresh query after every turn, and its changes are minimal', async () => {
+  it('L1: equals a fresh query after every turn, and its changes are minimal', async () => {
     await fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
@@ -64,7 +64,7 @@ describe('LiveQuery', () => {
     );
   });
 
-  it('L59: has no more documents in memory than its window, if an index has the others', () => {
+  it('has no more documents in memory than its window, if an index has the others', () => {
     const fields = Array.from({ length: 1_000 }, (_, a) => [`d${1_000 + a}`, { a, b: a % 2 }] as const);
     const store = storeOf(Object.fromEntries(fields), [['a'], ['b']]);
     const windows = [
@@ -83,7 +83,7 @@ describe('LiveQuery', () => {
     expect(found).toEqual([900, 450]);
   });
 
-  it('Q52: keeps a window, and reads little more, if it must test the documents along an index', () => {
+  it('keeps a window, and reads little more, if it must test the documents along an index', () => {
     const fields = Array.from({ length: 1_000 }, (_, a) => [`d${1_000 + a}`, { a, b: a % 2 }] as const);
     const store = storeOf(Object.fromEntries(fields), [['a']]);
     const get = vi.spyOn(store, 'get');
@@ -103,7 +103,7 @@ describe('LiveQuery', () => {
     expect(counted.result.total).toBe(450);
   });
 
-  it('L59: counts all matches, whether it has them or an index', async () => {
+  it('counts all matches, whether it has them or an index', async () => {
     await fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
@@ -121,7 +121,7 @@ describe('LiveQuery', () => {
     );
   });
 
-  it('L5: gives the reason for each removal: removed, evicted here, or no longer in the result', async () => {
+  it('gives the reason for each removal: removed, evicted here, or no longer in the result', async () => {
     await fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
@@ -157,7 +157,7 @@ describe('LiveQuery', () => {
     expect(idsOf(query.result)).toEqual(['new', 'b', 'c']);
   });
 
-  it('L2: reports no changes beyond `first`, in other collections, or without a visible effect', () => {
+  it('reports no changes beyond `first`, in other collections, or without a visible effect', () => {
     const store = five();
     const query = open(store, { first: 3, filter: { kind: 'exists', path: ['a'], value: true } });
     expect(
@@ -174,7 +174,7 @@ describe('LiveQuery', () => {
     expect(idsOf(query.result)).toEqual(['a', 'b', 'c']);
   });
 
-  it('L2: merges several changes of one document in one turn', () => {
+  it('merges several changes of one document in one turn', () => {
     const store = five();
     const query = open(store);
     const changes = [
@@ -193,7 +193,7 @@ describe('LiveQuery', () => {
     });
   });
 
-  it('L4: moves the written document if one of two neighbours must move', () => {
+  it('moves the written document if one of two neighbours must move', () => {
     const store = five();
     const query = open(store);
     for (const [id, value, from, to] of [
@@ -208,7 +208,7 @@ describe('LiveQuery', () => {
     }
   });
 
-  it('L4: moves only documents that must move, and also lists those that changed as updated', () => {
+  it('moves only documents that must move, and also lists those that changed as updated', () => {
     const store = five();
     const query = open(store);
     expect(spelt(query.apply(store.turn([{ kind: 'set', id: 'a', path: ['a'], value: 9 }])))).toEqual({
@@ -222,7 +222,7 @@ describe('LiveQuery', () => {
     });
   });
 
-  it('L5: drops an evicted document, and shows it again after the next write', () => {
+  it('drops an evicted document, and shows it again after the next write', () => {
     const store = five();
     const query = open(store);
     expect(spelt(query.apply(store.turn([{ kind: 'evict', id: 'b' }])))?.removed).toEqual([[1, 'b', 'EVICTED']]);
@@ -231,7 +231,7 @@ describe('LiveQuery', () => {
     ]);
   });
 
-  it('L2: stays fast if one turn touches 10,000 of 100,000 documents', () => {
+  it('stays fast if one turn touches 10,000 of 100,000 documents', () => {
     const store = new Store();
     const all = Array.from({ length: 100_000 }, (_, n): Write => ({ kind: 'upsert', id: `d${n}`, fields: { a: n } }));
     store.turn(all);

@@ -18,7 +18,7 @@ const upserts: fc.Arbitrary<Write> = fc.record({
 });
 
 describe('QueryIndex', () => {
-  it('L12: passes a query for one document no changes of other documents', () => {
+  it('passes a query for one document no changes of other documents', () => {
     const store = new Store();
     const index = new QueryIndex<string>();
     for (let n = 0; n < 10_000; n += 1) index.add(`of d${n}`, 'things', withId(`d${n}`));
@@ -32,7 +32,7 @@ describe('QueryIndex', () => {
     ]);
   });
 
-  it('L12: passes a query only changes of its collection, and none after its deletion', () => {
+  it('passes a query only changes of its collection, and none after its deletion', () => {
     const store = new Store();
     const index = new QueryIndex<string>();
     const queries: [string, string, Filter | undefined][] = [
@@ -59,7 +59,7 @@ describe('QueryIndex', () => {
     expect(index.concerned(changes).size).toBe(0);
   });
 
-  it('L12: passes a change to all queries whose filters hold before or after it, until they are deleted', async () => {
+  it('passes a change to all queries whose filters hold before or after it, until they are deleted', async () => {
     const asked = fc.array(fc.record({ filter: filters, isDeleted: fc.boolean() }), { maxLength: 12 });
     await fc.assert(
       fc.property(asked, fc.array(upserts, { maxLength: 6 }), upserts, (queries, earlier, write) => {
@@ -84,7 +84,7 @@ describe('QueryIndex', () => {
     );
   });
 
-  it('Q51: passes a change only to its own columns among those of 2,000 boards', () => {
+  it('passes a change only to its own columns among those of 2,000 boards', () => {
     const store = new Store();
     const index = new QueryIndex<string>();
     const all = (...filters: Filter[]): Filter => ({ kind: 'and', filters });
@@ -105,7 +105,7 @@ describe('QueryIndex', () => {
     expect(concerned('done', ['doing', 9])).toEqual(['7 done', '7 label doing', 'watcher 9']);
   });
 
-  it('Q51: passes a change to a query for which equalities and a member hold together', async () => {
+  it('passes a change to a query for which equalities and a member hold together', async () => {
     const value = fc.constantFrom<Value>(0, -0, 2 ** 60, 2n ** 60n, '0', 'ab', 'a', null, [0], ['a', 2 ** 60], [[0]]);
     const path = fc.constantFrom(['a'], ['b'], ['c']);
     const condition = fc.record({ kind: fc.constantFrom('eq', 'contains', 'gte'), path, value });
@@ -124,7 +124,7 @@ describe('QueryIndex', () => {
     );
   });
 
-  it('L12: passes every change to a query with more keys than the limit', () => {
+  it('passes every change to a query with more keys than the limit', () => {
     const index = new QueryIndex<string>();
     const values = Array.from({ length: liveLimits.liveQueryKeys + 1 }, (_, n) => n);
     index.add('many', 'things', { kind: 'in', path: ['a'], values: values.slice(1) });
@@ -133,7 +133,7 @@ describe('QueryIndex', () => {
     expect([...index.concerned(changes).keys()]).toEqual(['more']);
   });
 
-  it('L12: passes a change only to those of 10,000 different queries that it concerns', () => {
+  it('passes a change only to those of 10,000 different queries that it concerns', () => {
     const store = new Store();
     const kinds: Readonly<Record<string, (n: number) => Filter>> = {
       equal: (n) => ({ kind: 'eq', path: ['a'], value: n }),

@@ -27,7 +27,7 @@ function steps(before: DocumentList, after: DocumentList, touched: (id: string) 
 }
 
 describe('successive results', () => {
-  it('L15: share all nodes except those on the way to touched documents, and a comparison skips the shared ones', () => {
+  it('share all nodes except those on the way to touched documents, and a comparison skips the shared ones', () => {
     const store = new Store();
     store.turn(Array.from({ length: 50_000 }, (_, n): Write => ({ kind: 'upsert', id: `d${n}`, fields: { a: n } })));
     for (const first of [undefined, 40_000]) {
@@ -43,7 +43,7 @@ describe('successive results', () => {
     }
   });
 
-  it('L15: are compared correctly to the end, even if neither was made from the other', async () => {
+  it('are compared correctly to the end, even if neither was made from the other', async () => {
     const all = things(storeOf(Object.fromEntries(Array.from({ length: 300 }, (_, n) => [`d${n}`, {}]))));
     const some = fc.uniqueArray(fc.nat(299), { maxLength: 200 }).map((picked) => picked.sort((a, b) => a - b));
     await fc.assert(

@@ -34,7 +34,7 @@ const changingLists = fc.record({
   versions: fc.array(lists, { minLength: 2, maxLength: 4 }),
 });
 
-describe('L71: a query that differs from an open one only in its lists', () => {
+describe('a query that differs from an open one only in its lists', () => {
   it('has the result of a fresh query, and both go on apart from each other', async () => {
     await fc.assert(
       fc.property(histories, changingLists, groupings, (history, { outline, versions }, grouping) => {

@@ -70,7 +70,7 @@ function twoReplicas() {
   };
 }
 
-describe('P95: live queries over a state that is replaced', () => {
+describe('live queries over a state that is replaced', () => {
   it('say why each document has left', () => {
     const { reader, write, watch, replace } = twoReplicas();
     write((view) => {

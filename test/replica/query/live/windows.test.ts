@@ -34,7 +34,7 @@ it.each([
   ['a column under a rule', underRule(all(eq('board', 'b1'), eq('status', 'open')), 'b0', 'b1')],
   ['a column of all boards that a rule allows', underRule(eq('status', 'open'), 'b0', 'b2')],
   ['a label', underRule({ kind: 'contains', path: ['labels'], value: 'ux' }, 'b0', 'b2')],
-])('L59: %s reads only its window, and nothing for its total', (_, filter) => {
+])('%s reads only its window, and nothing for its total', (_, filter) => {
   for (const direction of ['ASC', 'DESC'] as const) {
     const { store, live, get, scan } = openBoards();
     const order = [{ path: ['rank'], direction }];
@@ -50,7 +50,7 @@ it.each([
   }
 });
 
-it('L59, L71: counts that an index serves read no document and have no limit, whatever lists a rule gives them', () => {
+it('counts that an index serves read no document and have no limit, whatever lists a rule gives them', () => {
   const { live, get, scan } = openBoards();
   const grouping = { groupBy: [['status']], compute: [] };
 
@@ -65,7 +65,7 @@ it('L59, L71: counts that an index serves read no document and have no limit, wh
   expect([get.mock.calls.length, scan.mock.calls.length]).toEqual([0, 0]);
 });
 
-it('L71: a column keeps only a window after its reader has joined the board', () => {
+it('a column keeps only a window after its reader has joined the board', () => {
   const { live, get } = openBoards();
   const column = all(eq('board', 'b1'), eq('status', 'open'));
   const order = [{ path: ['rank'], direction: 'ASC' }] as const;

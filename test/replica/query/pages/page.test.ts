@@ -51,7 +51,7 @@ function relay(sorted: readonly string[], { first, last, after, before }: Record
 }
 
 describe('readPage', () => {
-  it('L9: pages forward and backward through all matches', () => {
+  it('pages forward and backward through all matches', () => {
     const store = letters();
     const first = page(store, { order: byA, first: 2 });
     expect(idsOf(first.documents)).toEqual(['e', 'd']);
@@ -64,13 +64,13 @@ describe('readPage', () => {
     expect(back).toMatchObject({ hasNextPage: true, hasPreviousPage: true, totalCount: 5 });
   });
 
-  it('L9: takes the last documents of the first ones if both are given', () => {
+  it('takes the last documents of the first ones if both are given', () => {
     const both = page(letters(), { first: 4, last: 2 });
     expect(idsOf(both.documents)).toEqual(['c', 'd']);
     expect(both).toMatchObject({ hasNextPage: true, hasPreviousPage: true });
   });
 
-  it('L9: returns an empty page for 0, with the right properties', () => {
+  it('returns an empty page for 0, with the right properties', () => {
     const filter = { kind: 'gt', path: ['a'], value: 2 } as const;
     expect(page(letters(), { filter, first: 0 })).toMatchObject({
       documents: [],
@@ -81,12 +81,12 @@ describe('readPage', () => {
     expect(page(letters(), { filter, last: 0 })).toMatchObject({ documents: [], hasPreviousPage: true });
   });
 
-  it('L9: refuses negative numbers, and names the argument', () => {
+  it('refuses negative numbers, and names the argument', () => {
     expect(blamed(() => page(letters(), { first: -1 }))).toBe('first');
     expect(blamed(() => page(letters(), { last: -1 }))).toBe('last');
   });
 
-  it('L9: returns the page that Relay specifies, for every filter, order and pair of cursors', async () => {
+  it('returns the page that Relay specifies, for every filter, order and pair of cursors', async () => {
     const count = fc.option(fc.integer({ min: 0, max: 8 }), { nil: undefined });
     const place = fc.option(fc.nat(20), { nil: undefined });
     await fc.assert(
@@ -116,7 +116,7 @@ describe('readPage', () => {
     );
   });
 
-  it('L9: selects the same few documents as a sort of all of them', () => {
+  it('selects the same few documents as a sort of all of them', () => {
     const many = Object.fromEntries(Array.from({ length: 3_000 }, (_, n) => [`d${n}`, { a: (n * 7_919) % 3_001 }]));
     const store = storeOf(many);
     const sorted = idsOf(freshly(things(store), undefined, byA));
@@ -127,7 +127,7 @@ describe('readPage', () => {
 });
 
 describe('cursors', () => {
-  it('L10: remain valid while documents are added and removed', () => {
+  it('remain valid while documents are added and removed', () => {
     const store = letters();
     const after = cursorAt(store, 'c', byA);
     store.turn([
@@ -139,7 +139,7 @@ describe('cursors', () => {
     expect(idsOf(page(store, { order: byA, before: after }).documents)).toEqual(['a', 'e', 'd']);
   });
 
-  it('L10: keep their place when their document changes, for values of every type', async () => {
+  it('keep their place when their document changes, for values of every type', async () => {
     await fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), documentFields, { minKeys: 1 }),
@@ -161,7 +161,7 @@ describe('cursors', () => {
     );
   });
 
-  it('L10: of another order are refused with the name of the argument, and so are invalid ones', () => {
+  it('of another order are refused with the name of the argument, and so are invalid ones', () => {
     const store = letters();
     const other = cursorAt(store, 'c');
     const text = (json: unknown) => Buffer.from(JSON.stringify(json)).toString('base64url');
@@ -183,7 +183,7 @@ describe('cursors', () => {
 
   const long = (end: string) => `${'\u{1f600}x'.repeat(100_000)}${end}`;
 
-  it('L11: are small for large values, and exact while the document has that value', () => {
+  it('are small for large values, and exact while the document has that value', () => {
     const large = {
       a: { a: long('1') },
       b: { a: long('2') },
@@ -203,7 +203,7 @@ describe('cursors', () => {
     }
   });
 
-  it('L11: are accepted at their maximum size', () => {
+  it('are accepted at their maximum size', () => {
     const fields = Array.from({ length: queryLimits.orderFields }, (_, n) => `field${n}`);
     const value = Array.from({ length: queryLimits.cursorValueCharacters }, () => '\u0001').join('');
     const store = storeOf({
@@ -216,7 +216,7 @@ describe('cursors', () => {
     expect(page(store, { order, after }).documents).toEqual([]);
   });
 
-  it('L11: may repeat documents with an equal prefix once their value is gone, but never skip one', () => {
+  it('may repeat documents with an equal prefix once their value is gone, but never skip one', () => {
     const store = storeOf({
       a: { a: 'a' },
       b: { a: long('1') },
@@ -232,14 +232,14 @@ describe('cursors', () => {
     expect(idsOf(page(store, { order: byA, before: cursor }).documents)).toEqual(['a', 'e', 'b', 'd']);
   });
 
-  it('L11: do not mistake a changed value for their own, even if its prefix is equal', () => {
+  it('do not mistake a changed value for their own, even if its prefix is equal', () => {
     const store = storeOf({ a: { a: long('1') }, b: { a: long('2') }, c: { a: long('3') }, d: { a: [long('1')] } });
     const cursor = cursorAt(store, 'b', byA);
     store.turn([{ kind: 'set', id: 'b', path: ['a'], value: long('9') }]);
     expect(idsOf(page(store, { order: byA, after: cursor }).documents)).toEqual(['a', 'c', 'b', 'd']);
   });
 
-  it('L11: distinguish values that differ within their prefix, even by half a surrogate pair', () => {
+  it('distinguish values that differ within their prefix, even by half a surrogate pair', () => {
     const most = 'x'.repeat(queryLimits.cursorValueCharacters - 1);
     const rest = 'y'.repeat(10);
     const store = storeOf({

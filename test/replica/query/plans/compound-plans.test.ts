@@ -193,7 +193,7 @@ function expectPage(
 }
 
 describe('the results of queries with compound indexes, and indexes of members and keys', () => {
-  it('L21, Q20, Q25: equal those of a full scan, in pages, counts and groups, also among remnants and rivals', async () => {
+  it('L21: equal those of a full scan, in pages, counts and groups, also among remnants and rivals', async () => {
     let remnants = 0;
     await fc.assert(
       fc.property(worlds, (world) => {
@@ -217,7 +217,7 @@ describe('the results of queries with compound indexes, and indexes of members a
     expect(remnants).toBeGreaterThan(0);
   });
 
-  it('Q24: have the right documents at each offset and cursor of merged ranges, in all four directions', async () => {
+  it('have the right documents at each offset and cursor of merged ranges, in all four directions', async () => {
     const fields = ['a', 'b'].map((name): IndexField => ({ kind: 'value', path: [name] }));
     await fc.assert(
       fc.property(

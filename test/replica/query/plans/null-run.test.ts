@@ -32,7 +32,7 @@ const conditions = fc
     ),
   );
 
-it('Q28: each page from an index is that of a sort in which missing values are null, or 0', async () => {
+it('each page from an index is that of a sort in which missing values are null, or 0', async () => {
   const cases = fc.record({
     rows: fc.array(row, { minLength: 40, maxLength: 90 }),
     keys: fc.constantFrom('a', 'ab', 'abc'),
@@ -64,7 +64,7 @@ it('Q28: each page from an index is that of a sort in which missing values are n
   );
 });
 
-it.each(['ASC', 'DESC'] as const)('Q28: a page amid 2,000 documents without a value reads few entries, %s', (way) => {
+it.each(['ASC', 'DESC'] as const)('a page amid 2,000 documents without a value reads few entries, %s', (way) => {
   const store = indexed(
     Array.from({ length: 2_000 }, (_, b) => ({ b, ...(b % 3 === 0 && { a: null }) })),
     'ab',
@@ -78,20 +78,17 @@ it.each(['ASC', 'DESC'] as const)('Q28: a page amid 2,000 documents without a va
   expect(keyAt.mock.calls.length).toBeLessThan(150);
 });
 
-it.each(['b', 'ab'])(
-  'Q28: a page by a counter that many documents lack reads few entries, with the index %s',
-  (keys) => {
-    const rows = Array.from({ length: 3_000 }, (_, at) => ({ a: at % 2, ...(at % 3 > 0 && { b: at - 1_500 }) }));
-    const store = indexed(rows, keys);
-    const order = by(keys, 'DESC').map((field) => ({ ...field, isMissingZero: field.path[0] === 'b' }));
-    const all = freshly(things(store), undefined, order);
-    for (const offset of [0, 700, 1_400, 2_900]) {
-      using keyAt = vi.spyOn(PagedIndex.prototype, 'keyAt');
+it.each(['b', 'ab'])('a page by a counter that many documents lack reads few entries, with the index %s', (keys) => {
+  const rows = Array.from({ length: 3_000 }, (_, at) => ({ a: at % 2, ...(at % 3 > 0 && { b: at - 1_500 }) }));
+  const store = indexed(rows, keys);
+  const order = by(keys, 'DESC').map((field) => ({ ...field, isMissingZero: field.path[0] === 'b' }));
+  const all = freshly(things(store), undefined, order);
+  for (const offset of [0, 700, 1_400, 2_900]) {
+    using keyAt = vi.spyOn(PagedIndex.prototype, 'keyAt');
 
-      const { documents } = pageOf(store, { collection, filter: undefined, order, first: 3, offset });
+    const { documents } = pageOf(store, { collection, filter: undefined, order, first: 3, offset });
 
-      expect([idsOf(documents), store.queries.scan]).toEqual([idsOf(all.slice(offset, offset + 3)), 0]);
-      expect(keyAt.mock.calls.length).toBeLessThan(200);
-    }
-  },
-);
+    expect([idsOf(documents), store.queries.scan]).toEqual([idsOf(all.slice(offset, offset + 3)), 0]);
+    expect(keyAt.mock.calls.length).toBeLessThan(200);
+  }
+});

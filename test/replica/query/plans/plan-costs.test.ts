@@ -106,7 +106,7 @@ describe('a page under a rule', () => {
     ['a member of a list', isBug, by('DESC', 'created')],
   ];
 
-  it.each(exact)('Q1, Q20: reads only its own documents, counts included: %s', (_, filter, order) => {
+  it.each(exact)('reads only its own documents, counts included: %s', (_, filter, order) => {
     const { page, counts } = read(filter, order, { first: 10 });
 
     expect(page).toMatchObject({ hasNextPage: true, hasPreviousPage: false });
@@ -115,7 +115,7 @@ describe('a page under a rule', () => {
     expect(counts.entries).toBeLessThan(50);
   });
 
-  it.each(exact)('Q24, Q25: finds an offset and a cursor without a walk: %s', (_, filter, order) => {
+  it.each(exact)('finds an offset and a cursor without a walk: %s', (_, filter, order) => {
     const matches = freshly(things(store), all(myTeams, filter), order);
     const offset = matches.length - 20;
     const before = matches[offset - 1];
@@ -129,7 +129,7 @@ describe('a page under a rule', () => {
     }
   });
 
-  it('Q27: merges the few keys of a field that stands between the filter and the order', () => {
+  it('merges the few keys of a field that stands between the filter and the order', () => {
     const { page, counts } = read(all(eq('team', 1), isNotDone), by('DESC', 'rank'), { first: 10 });
 
     expect(page.totalCount).toBe(400);
@@ -137,13 +137,13 @@ describe('a page under a rule', () => {
     expect(counts.entries).toBeLessThan(100);
   });
 
-  it('Q1: sorts the keys of an index that has the fields of the order, but not the order', () => {
+  it('sorts the keys of an index that has the fields of the order, but not the order', () => {
     const order = [...by('ASC', 'status'), ...by('DESC', 'rank')];
 
     expect(read(eq('team', 1), order, { first: 10 }).counts.documents).toBe(10);
   });
 
-  it('Q23: asks no index for a few listed ids', () => {
+  it('asks no index for a few listed ids', () => {
     const reader = { ...counting().reader, index: () => expect.unreachable('the ids are listed') };
     const filter = all(rule, oneOf('_id', 'i1', 'i2', 'i3', 'none'));
 
@@ -153,7 +153,7 @@ describe('a page under a rule', () => {
     ]);
   });
 
-  it('Q23: walks for a frequent condition, and sorts the matches of two rare ones without a walk', () => {
+  it('walks for a frequent condition, and sorts the matches of two rare ones without a walk', () => {
     const frequent = read({ kind: 'gt', path: ['size'], value: 4 }, by('DESC', 'created'), { first: 10 });
     const watched: Filter = { kind: 'exists', path: ['watchers', 'user3'], value: true };
     const rare = read(all(watched, eq('size', 3)), by('DESC', 'created'), { first: 10 });
@@ -169,14 +169,14 @@ describe('a count under a rule', () => {
     ['a range after a list', isNotDone],
     ['a field behind an open one', { kind: 'lt', path: ['rank'], value: 500 }],
     ['a member of a list', isBug],
-  ])('Q21: reads no document: %s', (_, filter) => {
+  ])('reads no document: %s', (_, filter) => {
     const { page, counts } = read(filter, by('ASC', 'size'), { first: 0 });
 
     expect(page.totalCount).toBe(freshly(things(store), all(myTeams, filter), []).length);
     expect(counts.documents).toBe(0);
   });
 
-  it('Q20: reads only the unsettled documents, and leaves out those that the rule refuses', () => {
+  it('reads only the unsettled documents, and leaves out those that the rule refuses', () => {
     const merged = issues(100);
     const rivals = [1, 4].map(
       (team, n) => ({ kind: 'rival', id: `i${n + 5}`, fields: { team: 3, size: team } }) as const,
@@ -196,7 +196,7 @@ describe('a condition at a key of a map', () => {
   it.each<[Filter, number, number]>([
     [{ kind: 'exists', path: ['watchers', 'user3'], value: true }, 30, 0],
     [{ kind: 'in', path: ['watchers', 'user3'], values: [3, 4] }, 15, 30],
-  ])('Q1: reads at most the documents that have the key: %j', (filter, totalCount, documents) => {
+  ])('reads at most the documents that have the key: %j', (filter, totalCount, documents) => {
     const { reader, counts } = counting();
 
     expect(pageOf(reader, { collection: 'things', filter, order: [], first: 0 }).totalCount).toBe(totalCount);
@@ -213,19 +213,19 @@ describe('groups under a rule', () => {
     return { ...counts, suggested: notes.at(-1)?.suggest(fieldFor) };
   };
 
-  it('Q22: cost by their number if they only count', () => {
+  it('cost by their number if they only count', () => {
     const counts = grouped({ groupBy: [['status']], compute: [] });
 
     expect(counts.documents).toBe(0);
     expect(counts.entries).toBeLessThan(100);
   });
 
-  it('Q26: are told to add an index only if none has their fields', () => {
+  it('are told to add an index only if none has their fields', () => {
     expect(grouped({ groupBy: [['status']], compute: [] }).suggested).toBeUndefined();
     expect(grouped({ groupBy: [['size']], compute: [] }).suggested).toEqual(index('team', 'size').fields);
   });
 
-  it('Q22: read no document for the extremes of a field of the index', () => {
+  it('read no document for the extremes of a field of the index', () => {
     expect(grouped({ groupBy: [['status']], compute: [{ kind: 'max', path: ['rank'] }] }).documents).toBe(0);
   });
 });
@@ -243,7 +243,7 @@ describe('the suggested index', () => {
     [undefined, eq('status', 'open'), by('ASC', 'rank')],
     [undefined, eq('team', 1), []],
     [undefined, all(oneOf('_id', 'i1', 'i2'), eq('size', 1)), []],
-  ])('Q26: is %j for %j', (names, filter, order) => {
+  ])('is %j for %j', (names, filter, order) => {
     const { notes } = read(filter, order, { first: 1 });
 
     expect(notes.at(-1)?.suggest(fieldFor)).toEqual(names && index(...names).fields);
@@ -255,11 +255,11 @@ describe('an offset', () => {
     [{ offset: -1 }, /offset: must be 0 or more, not -1/],
     [{ offset: 1.5 }, /offset: must be a whole number/],
     [{ offset: 1, last: 1 }, /offset: counts from the start/],
-  ])('Q25: is refused in %j', (cut, message) => {
+  ])('is refused in %j', (cut, message) => {
     expect(() => pageOf(store, { collection: 'things', filter: undefined, order: [], ...cut })).toThrow(message);
   });
 
-  it('Q25: has a limit only if so many matches must be sorted', () => {
+  it('has a limit only if so many matches must be sorted', () => {
     const [one] = things(store);
     const many = Array.from({ length: indexLimits.sortedOffset + 1 }, (_, n) => ({
       ...there(one, 'one'),

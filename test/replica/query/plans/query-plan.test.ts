@@ -278,7 +278,7 @@ describe('pages read with indexes', () => {
   const eq = (path: Path, value: number | string): Filter => ({ kind: 'eq', path, value });
   const byA = [{ path: ['a'], direction: 'DESC' }] as const;
 
-  it('L22: read no more documents than they have, wherever they are, counts included', () => {
+  it('read no more documents than they have, wherever they are, counts included', () => {
     const requests: readonly [Filter | undefined, readonly OrderField[]][] = [
       [undefined, []],
       [undefined, byA],
@@ -299,7 +299,7 @@ describe('pages read with indexes', () => {
     }
   });
 
-  it('L22: stop at enough matches, and read the rest only for the total count', () => {
+  it('stop at enough matches, and read the rest only for the total count', () => {
     const reader = counting(store);
     const filter = eq(['b'], 7);
     const page = pageOf(reader, { collection: 'things', filter, order: byA, first: 10 });
@@ -311,7 +311,7 @@ describe('pages read with indexes', () => {
     expect(reader).toMatchObject({ scans: 1 });
   });
 
-  it('L22: read and sort the documents with the requested keys if that is cheaper', () => {
+  it('read and sort the documents with the requested keys if that is cheaper', () => {
     const reader = counting(store);
     const filter: Filter = { kind: 'in', path: ['a'], values: [3, 4_000, 2n ** 60n, '3'] };
     const page = pageOf(reader, { collection: 'things', filter, order: [{ path: ['b'], direction: 'ASC' }] });
@@ -322,7 +322,7 @@ describe('pages read with indexes', () => {
   const from = (value: number): Filter => ({ kind: 'gte', path: ['a'], value });
   const both = (...filters: readonly Filter[]): Filter => ({ kind: 'and', filters });
 
-  it('L22: walk only the part of the index that the filter allows, also beside another condition', () => {
+  it('walk only the part of the index that the filter allows, also beside another condition', () => {
     const reader = counting(store);
     const filter = both(from(3_000), eq(['b'], 7));
     const page = pageOf(reader, { collection: 'things', filter, order: [{ path: ['a'], direction: 'ASC' }], first: 3 });
@@ -334,14 +334,14 @@ describe('pages read with indexes', () => {
   it.each([
     ['at the far end of the order', from(4_700), ['d4700', 'd4701']],
     ['nowhere', both(from(4_700), eq(['b'], 10)), []],
-  ])('L22: read at most twice the documents that an index finds, if the matches are %s', (_, filter, expected) => {
+  ])('read at most twice the documents that an index finds, if the matches are %s', (_, filter, expected) => {
     const reader = counting(store);
     const page = pageOf(reader, { collection: 'things', filter, order: [], first: 2 });
     expect(idsOf(page.documents)).toEqual(expected);
     expect(reader.read).toBeLessThanOrEqual(2 * 300);
   });
 
-  it('L22: read no more than that to learn that no match is before or after them', () => {
+  it('read no more than that to learn that no match is before or after them', () => {
     const cursorAt = (id: string) => cursorOf(there(store.get('things', id), id), []);
     const reader = counting(store);
     const request = { collection: 'things', order: [] };
@@ -353,7 +353,7 @@ describe('pages read with indexes', () => {
     expect(reader.read).toBeLessThanOrEqual(2 * (cursorAndPage + 2 * 300));
   });
 
-  it('L22: count as queries by index or by scan', () => {
+  it('count as queries by index or by scan', () => {
     const before = { ...store.queries };
     pageOf(store, { collection: 'things', filter: eq(['a'], 3), order: [], first: 1 });
     expect(store.queries).toEqual({ index: before.index + 1, scan: before.scan });

@@ -32,7 +32,7 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
 );
 
 describe('CountedList', () => {
-  it('L16: behaves like an array, and its frozen copies never change', async () => {
+  it('behaves like an array, and its frozen copies never change', async () => {
     await fc.assert(
       fc.property(fc.nat(400), fc.boolean(), steps, (size, keyed, history) => {
         const model = Array.from({ length: size }, (_, index) => index * 2);
@@ -76,7 +76,7 @@ describe('CountedList', () => {
     );
   });
 
-  it('L16: finds the first item for which a test fails', async () => {
+  it('finds the first item for which a test fails', async () => {
     await fc.assert(
       fc.property(fc.nat(6_000), fc.nat(6_100), (size, bound) => {
         const list = new CountedList(Array.from({ length: size }, (_, index) => index));
@@ -86,7 +86,7 @@ describe('CountedList', () => {
     );
   });
 
-  it('L16: keeps its nodes filled, whatever the order of the writes', () => {
+  it('keeps its nodes filled, whatever the order of the writes', () => {
     const orders: Record<string, (list: CountedList<number>, n: number) => number> = {
       rising: (list) => list.length,
       falling: () => 0,

@@ -31,7 +31,7 @@ const members = fc.uniqueArray(fc.record({ value: fc.nat(60), preferred: fc.bool
 });
 
 describe('longestIncreasing', () => {
-  it('L4: keeps a longest increasing subsequence, and of these one with the most preferred members', async () => {
+  it('keeps a longest increasing subsequence, and of these one with the most preferred members', async () => {
     await fc.assert(
       fc.property(members, (all) => {
         const kept = longestIncreasing(

@@ -19,7 +19,7 @@ function searched({ replica }: OpenReplica) {
   return { ids: idsOf(documents), lengths };
 }
 
-it('Q65: another version builds the text index again in the same data folder', async () => {
+it('another version builds the text index again in the same data folder', async () => {
   await using folder = await temporaryFolder();
   const first = await openEmbedded(folder.path, 'a', [indexOf('old')]);
   const transaction = first.replica.begin();

@@ -6,8 +6,8 @@ import { searchWordsOf } from '../../../../replica/query/text/words.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 
 /**
- * Another number than the product's, in the same order; 0 if the document does not match. Of Q67 it knows what the
- * random searches need: two words of katakana.
+ * Another number than the product's, in the same order; 0 if the document does not match. Of unfinished words in
+ * scripts without spaces, it knows only what the random searches need: two words of katakana.
  */
 export function relevanceIn({ state }: StoredDocument, path: Path): number {
   const { fields, words } = searchAt(path);

@@ -40,24 +40,24 @@ it.each([
   ['부산에서 친구를 만나요', ['부산 친구', '친구 부산']],
   ['C/C++17, 熟悉F#开发', ['c++', 'c++ 17', 'C+', 'c', 'f#', 'Ｆ＃']],
   ['issue 12 in Notepad: a b', ['issue#12', 'notepad++', 'a+b']],
-])('Q60, Q61, Q68: %s is found by each of %j', (text, searches) => {
+])('%s is found by each of %j', (text, searches) => {
   for (const search of searches) expect(found(search, text, 'zzz'), search).toEqual([text]);
 });
 
-it('Q60: the digits of every script are those of ASCII', () => {
+it('the digits of every script are those of ASCII', () => {
   for (const numberingSystem of Intl.supportedValuesOf('numberingSystem')) {
     const digits = new Intl.NumberFormat('en', { numberingSystem, useGrouping: false }).format(1234567890);
     if (/^\p{Nd}+$/u.test(digits)) expect(searchWordsOf(digits).words, numberingSystem).toEqual(['1234567890']);
   }
 });
 
-it('Q68: a sign tells languages apart, and a point numbers', () => {
+it('a sign tells languages apart, and a point numbers', () => {
   const texts = ['C', 'C#', 'C++', 'cat', '3.14'];
 
   expect(['C++', 'c#', '314'].map((search) => found(search, ...texts))).toEqual([['C++'], ['C#'], []]);
 });
 
-it('Q68: variants do not count as words, and their number is bounded', () => {
+it('variants do not count as words, and their number is bounded', () => {
   const pairs = Array.from({ length: 150 ** 2 }, (_, at) => `a${Math.floor(at / 150)}-a${at % 150}`);
 
   const { distinct, occurrences } = atOnce(countWords(pairs));
@@ -65,7 +65,7 @@ it('Q68: variants do not count as words, and their number is bounded', () => {
   expect([distinct, occurrences.size]).toEqual([150, 150 + queryLimits.searchFieldVariants]);
 });
 
-it.each([' ', '\n'])('Q68: a term has the same words at any place among plain words and %j', (space) => {
+it.each([' ', '\n'])('a term has the same words at any place among plain words and %j', (space) => {
   for (let length = 4_070; length < 4_100; length += 1) {
     const { words, variants } = searchWordsOf(`An${space.repeat(length)}open Wi-Fi café, in C++ too`);
 
@@ -74,7 +74,7 @@ it.each([' ', '\n'])('Q68: a term has the same words at any place among plain wo
   }
 });
 
-it('Q69: a long text is split in short steps, and only once', () => {
+it('a long text is split in short steps, and only once', () => {
   const texts = ['北京欢迎你。'.repeat(5_000)];
 
   expect([...countWords(texts)].length).toBeGreaterThan(50);
@@ -82,7 +82,7 @@ it('Q69: a long text is split in short steps, and only once', () => {
   expect(Object.fromEntries(atOnce(countWords(texts)).occurrences)).toEqual({ 北京: 5_000, 欢迎: 5_000, 你: 5_000 });
 });
 
-it('Q17: counting ends at the first word too many', () => {
+it('counting ends at the first word too many', () => {
   const texts = [Array.from({ length: 50_000 }, (_, at) => `w${at}`).join(' ')];
 
   expect(atOnce(countWords(texts, 100)).occurrences.size).toBe(101);

@@ -13,7 +13,7 @@ import { checkAnswers } from '../questions.ts';
 import { idsOf, Store, storeOf, things } from '../store.ts';
 import { firstCards, indexes, questions, textIndex, writes } from './texts.ts';
 
-it('L21, Q61, Q62: a search finds and sorts as the guide says, with any indexes', async () => {
+it('L21: a search finds and sorts as the guide says, with any indexes', async () => {
   const asked = fc.array(questions, { minLength: 4, maxLength: 4 });
   await fc.assert(
     fc.property(indexes, firstCards, fc.array(writes), asked, (indexes, cards, writes, questions) => {
@@ -48,7 +48,7 @@ const cards = (count: number, fields: (number: number) => Readonly<Record<string
   ]);
 
 it.each(['新しい', 'ラーメン', 'コミュニケーション', 'スケジュール', 'สามารถ'])(
-  'Q67: each beginning of %s finds it, however the segmenter splits that',
+  'each beginning of %s finds it, however the segmenter splits that',
   (word) => {
     const store = cards(2, (number) => ({ c: number === 0 ? `fire ${word}` : 'fire' }));
 
@@ -59,13 +59,13 @@ it.each(['新しい', 'ラーメン', 'コミュニケーション', 'スケジ�
   },
 );
 
-it('Q67: words of a script with spaces are never joined', () => {
+it('words of a script with spaces are never joined', () => {
   const store = cards(1, () => ({ c: 'dragon' }));
 
   expect(searched(store, 'dra gon').ids).toEqual([]);
 });
 
-it('Q63: the search of one tenant reads as much among 200 others as among 20, whatever their words', () => {
+it('the search of one tenant reads as much among 200 others as among 20, whatever their words', () => {
   const [few, many] = [20, 200].map((others) => {
     const store = cards(10 + others, (number) =>
       number < 10 ? { a: 'mine', c: `fire dragon${number % 2}` } : { a: `${number}`, c: `fire drag${number}` },
@@ -78,13 +78,13 @@ it('Q63: the search of one tenant reads as much among 200 others as among 20, wh
   expect(many).toMatchObject({ ids: ['d0', 'd1'], totalCount: 10 });
 });
 
-it('Q66: a page reads its own documents, and a count none', () => {
+it('a page reads its own documents, and a count none', () => {
   const store = cards(120, (number) => ({ c: `${number % 2 ? '' : 'fire'} ${number % 3 ? '' : 'dragon'}` }));
 
   expect(searched(store, 'fire drag')).toMatchObject({ ids: ['d0', 'd102'], totalCount: 20, documents: 2 });
 });
 
-it('Q66: the documents of a rare word are read instead of the entries of a common one', () => {
+it('the documents of a rare word are read instead of the entries of a common one', () => {
   const store = cards(200, (number) => ({ c: number === 7 ? 'dragon fire' : number === 8 ? 'dragon' : 'fire' }));
 
   const { keys, ...found } = searched(store, 'dragon fire');
@@ -93,7 +93,7 @@ it('Q66: the documents of a rare word are read instead of the entries of a commo
   expect(keys).toBeLessThan(50);
 });
 
-it('Q66: a filter that selects few documents leaves the entries of a common word alone', () => {
+it('a filter that selects few documents leaves the entries of a common word alone', () => {
   const store = cards(200, () => ({ c: 'fire' }));
 
   const { keys, ids } = searched(store, 'fire', { kind: 'in', path: ['_id'], values: ['d5', 'd6'] });

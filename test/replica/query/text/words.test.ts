@@ -26,21 +26,21 @@ it.each([
   ['北京欢迎你', '北京 欢迎 你'],
   ['猫が好き ｶﾞﾗｽ', '猫 が 好き ガラス'],
   ['?! 🐉 ❤️', ''],
-])('Q60: the words of %s are "%s"', (text, words) => {
+])('the words of %s are "%s"', (text, words) => {
   expect(wordsOf(text).join(' ')).toBe(words);
 });
 
-it('Q60: a long word counts as several', () => {
+it('a long word counts as several', () => {
   for (const letter of ['a', 'é', '𐐨'])
     expect(wordsOf(letter.repeat(300)).map((word) => [...word].length)).toEqual([64, 64, 64, 64, 44]);
 });
 
-it('Q60: a text of ASCII alone has the same words as within any other text', async () => {
+it('a text of ASCII alone has the same words as within any other text', async () => {
   const texts = fc.string({ unit: fc.oneof(fc.string({ unit: 'binary-ascii' }), fc.constant('Ab1'.repeat(40))) });
   await fc.assert(fc.property(texts, (text) => void expect(wordsOf(`${text} é`)).toEqual([...wordsOf(text), 'e'])));
 });
 
-it('Q60: the segmenter leaves the runs whole that skip it', async () => {
+it('the segmenter leaves the runs whole that skip it', async () => {
   const segmenter = new Intl.Segmenter('en', { granularity: 'word' });
   const letters = [...'abcdefghijklmnopqrstuvwxyz0123456789αβγδεζηθικλμνξοπρστυφχψωабвгдежзиклмнопрстуфхцчшщъыьэюя'];
   await fc.assert(
@@ -50,14 +50,14 @@ it('Q60: the segmenter leaves the runs whole that skip it', async () => {
   );
 });
 
-it('Q60: the segmenter gets short runs, however long the text is', () => {
+it('the segmenter gets short runs, however long the text is', () => {
   const segment = vi.spyOn(Intl.Segmenter.prototype, 'segment');
 
   expect(wordsOf('北京'.repeat(2_000))).toEqual(Array(2_000).fill('北京'));
   expect(Math.max(...segment.mock.calls.map(([run]) => run.length))).toBe(256);
 });
 
-it('Q60: the words of any text are short, well formed and without spaces', async () => {
+it('the words of any text are short, well formed and without spaces', async () => {
   await fc.assert(
     fc.property(fc.string({ unit: characters, maxLength: 40 }), (text) => {
       for (const word of wordsOf(text)) {

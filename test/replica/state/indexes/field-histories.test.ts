@@ -26,7 +26,7 @@ function openHistory() {
   };
 }
 
-describe('Q42: the history of fields', () => {
+describe('the history of fields', () => {
   it('has creations, removals and changes of its fields, and of a document only these fields', () => {
     const { write, since } = openHistory();
 
@@ -43,7 +43,7 @@ describe('Q42: the history of fields', () => {
     expect(since(9)).toBeUndefined();
   });
 
-  it('X24: does not reach back past the fields of an erased document', () => {
+  it('does not reach back past the fields of an erased document', () => {
     const { histories, write, since } = openHistory();
     for (let position = 11; position <= 600; position += 1) write(position, { owner: 'ann' }, undefined);
 

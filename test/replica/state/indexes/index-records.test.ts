@@ -21,7 +21,7 @@ async function openPages() {
   };
 }
 
-describe('P91: the recent pages of indexes', () => {
+describe('the recent pages of indexes', () => {
   it('fill all of their memory, and no more', async () => {
     const read = await openPages();
     read(numbersUpTo(10));

@@ -263,7 +263,7 @@ const emptied: Parameters<typeof play> = [
   ],
 ];
 
-describe('P91: the indexes of a prefix', () => {
+describe('the indexes of a prefix', () => {
   it('have what the documents have, or are not there, whatever happens to disk and process', async () => {
     const steps = fc.array(step, { maxLength: 60, size: 'max' });
     await fc.assert(
@@ -275,7 +275,7 @@ describe('P91: the indexes of a prefix', () => {
     );
   });
 
-  it('Q80: are the same if their changes are pending meanwhile', async () => {
+  it('are the same if their changes are pending meanwhile', async () => {
     const steps = fc.array(step, { maxLength: 100, size: 'max' });
     await fc.assert(fc.property(fc.constantFrom(4_000, 1_000_000), steps, fc.constantFrom(7, 100), play), {
       numRuns: scaled(300),
@@ -283,7 +283,7 @@ describe('P91: the indexes of a prefix', () => {
   });
 });
 
-describe('Q85: deferred indexes', () => {
+describe('deferred indexes', () => {
   const lacking = ({ documents, present }: Disk) => documents.indexes.lacking(new Map([['cars', present.size]]));
 
   function checkpoint(disk: Disk): void {
@@ -340,7 +340,7 @@ describe('Q85: deferred indexes', () => {
   });
 });
 
-it('C25: builds the indexes that a write waits for before those of other collections', () => {
+it('builds the indexes that a write waits for before those of other collections', () => {
   const table = memoryTables.begin();
   const before = new PrefixDocuments(table, { recentDocumentBytes: 0, indexes: [] });
   const collections = ['bikes', 'cars'];
@@ -355,7 +355,7 @@ it('C25: builds the indexes that a write waits for before those of other collect
   expect(collections.map((collection) => indexes.get(collection, ['a'])?.length)).toEqual([undefined, 1]);
 });
 
-it('Q101: merges the index that a reader waits for first, although the burst goes on', () => {
+it('merges the index that a reader waits for first, although the burst goes on', () => {
   const asked = [['a'], ['b']].map((path) => ({ collection: 'cars', path }));
   const documents = new PrefixDocuments(memoryTables.begin(), { recentDocumentBytes: 2 ** 20, indexes: asked });
   const { indexes } = documents;
@@ -369,7 +369,7 @@ it('Q101: merges the index that a reader waits for first, although the burst goe
   expect(asked.map(({ path }) => indexes.get('cars', path)?.length)).toEqual([undefined, 2]);
 });
 
-it('P85: reads no page twice in a walk through an index, however small the heap is', async () => {
+it('reads no page twice in a walk through an index, however small the heap is', async () => {
   const table = memoryTables.begin();
   const options = { recentDocumentBytes: recentDocumentBytesIn(0), indexes: [{ collection: 'cars', path: ['a'] }] };
   const cars = 1_000;

@@ -49,7 +49,7 @@ function sort(entries: readonly IndexEntry[], runBytes: number) {
   return { merged, due: present.sort(compareEntries) };
 }
 
-describe('Q85: sorted runs', () => {
+describe('sorted runs', () => {
   it('give what is left of the changes in the order of entries, and free their blocks', async () => {
     const entries = fc.tuple(fc.array(entry, { minLength: 1, maxLength: 80, size: 'max' }), fc.array(fc.nat()));
     await fc.assert(

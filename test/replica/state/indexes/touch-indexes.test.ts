@@ -112,8 +112,8 @@ function filled(count: number): Cars {
 
 describe('the touch order', () => {
   it.each([
-    ['L50: is by position, then by id, from any place on', 1, 300],
-    ['L60: is the same if documents are written while it is built', 2_200, 20],
+    ['is by position, then by id, from any place on', 1, 300],
+    ['is the same if documents are written while it is built', 2_200, 20],
   ])('%s', async (_, count, cases) => {
     const property = fc.property(steps, fc.nat(20), (all, position) => {
       const cars = filled(count);
@@ -136,7 +136,7 @@ describe('the touch order', () => {
     await fc.assert(property, { numRuns: scaled(cases) });
   });
 
-  it('L54: is at rest: after a start, it is read without a look at any document', () => {
+  it('is at rest: after a start, it is read without a look at any document', () => {
     const cars = filled(100);
     cars.buildSome();
     cars.restart();

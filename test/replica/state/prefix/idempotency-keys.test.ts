@@ -92,7 +92,7 @@ describe('idempotency keys', () => {
     );
   });
 
-  it('W30: reach back to a stamp only if they have every key since, and always for 23 hours', async () => {
+  it('reach back to a stamp only if they have every key since, and always for 23 hours', async () => {
     const hour = day / 24;
     const step = fc.record({
       count: fc.nat({ max: 400 }),
@@ -118,7 +118,7 @@ describe('idempotency keys', () => {
     );
   });
 
-  it('W30: do not reach back to a stamp whose keys went for their number, however young they were', () => {
+  it('do not reach back to a stamp whose keys went for their number, however young they were', () => {
     const keys = new IdempotencyKeys();
     const filling = (number: number) => keyed(number, 'x'.repeat(transactionLimits.keyBlockBytes / 2));
     const early = keys.stampAt(day);

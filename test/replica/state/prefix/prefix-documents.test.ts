@@ -49,7 +49,7 @@ async function settle(documents: PrefixDocuments, given: readonly DocumentRecord
   atOnce(documents.written());
 }
 
-describe('P85: the documents of a prefix', () => {
+describe('the documents of a prefix', () => {
   it('are listed in small pages, however many wait for the table', async () => {
     const documents = new PrefixDocuments(memoryTables.begin(), { recentDocumentBytes: 0 });
     const ids = Array.from({ length: 3_000 }, (_, number) => String(number).padStart(4, '0'));
@@ -116,7 +116,7 @@ describe('P85: the documents of a prefix', () => {
     expect(get.mock.calls.map(([, car]) => car)).toEqual(['1', '2']);
   });
 
-  it('Q71: stay in memory after a scan only if they are matches that its caller wants whole', async () => {
+  it('stay in memory after a scan only if they are matches that its caller wants whole', async () => {
     const table = memoryTables.begin();
     const documents = new PrefixDocuments(table, { recentDocumentBytes: 1_000_000 });
     const records = [7, 8].map((value) => {
@@ -166,7 +166,7 @@ describe('P85: the documents of a prefix', () => {
   });
 });
 
-describe('Q95: documents that have failed a filter', () => {
+describe('documents that have failed a filter', () => {
   const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
   const shown = (value: number) => ({ value: value % 3, other: value % 2 });
 

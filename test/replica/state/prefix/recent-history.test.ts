@@ -28,7 +28,7 @@ function historyOf(touches: readonly (readonly [collection: string, id: string])
 const touches = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('x', 'y', 'z')), { maxLength: 60 });
 
 describe('RecentHistory', () => {
-  it('X24: gives no state of an erased document, and keeps the other collections', () => {
+  it('gives no state of an erased document, and keeps the other collections', () => {
     const { history } = historyOf([
       ['b', 'y'],
       ['a', 'x'],
@@ -67,7 +67,7 @@ describe('RecentHistory', () => {
     );
   });
 
-  it('L38: answers for a collection that was not touched, however much was written to others', () => {
+  it('answers for a collection that was not touched, however much was written to others', () => {
     const { history } = historyOf(
       Array.from({ length: 100 }, (_, index) => (index === 0 ? ['quiet', 'x'] : ['busy', `${index}`])),
       { ...roomy, records: 10 },
@@ -78,7 +78,7 @@ describe('RecentHistory', () => {
     expect(history.since('quiet', 0)).toBeUndefined();
   });
 
-  it('L38: knows nothing of the time before it began', () => {
+  it('knows nothing of the time before it began', () => {
     const { history } = historyOf([['a', 'x']], roomy, 100);
     expect(history.since('a', 99)).toBeUndefined();
     expect(history.since('b', 99)).toBeUndefined();
@@ -90,7 +90,7 @@ describe('RecentHistory', () => {
     expect(history.size).toEqual({ records: 0, bytes: 0 });
   });
 
-  it('L39: keeps no more records and bytes than its limits', () => {
+  it('keeps no more records and bytes than its limits', () => {
     const many = Array.from({ length: 500 }, (_, index) => ['a', `${index % 7}`] as const);
     expect(historyOf(many, { ...roomy, records: 20 }).history.size.records).toBe(20);
     const { records, bytes } = historyOf(many, { ...roomy, bytes: 5_000 }).history.size;
@@ -98,7 +98,7 @@ describe('RecentHistory', () => {
     expect(records).toBeGreaterThan(10);
   });
 
-  it('L39: counts only memory that it retains itself, not what the present document shares', () => {
+  it('counts only memory that it retains itself, not what the present document shares', () => {
     const large = writtenDocument('a', 'x', { text: 'long'.repeat(10_000), n: 0 }).state;
     const writer = { origin: 'a.a', number: 2, time: 2, log: 'log', position: 2, covers: () => true };
     const after = applyOperations(
@@ -113,7 +113,7 @@ describe('RecentHistory', () => {
     expect(history.size.bytes).toBeGreaterThan(40_000);
   });
 
-  it('L39: starts over if there are more made-up collections than it remembers', () => {
+  it('starts over if there are more made-up collections than it remembers', () => {
     const { history } = historyOf(
       Array.from({ length: 11 }, (_, index) => [`made up ${index}`, 'x']),
       { ...roomy, collections: 10 },

@@ -48,7 +48,7 @@ function openNotes() {
   return { notes, stored, remove, arrive, reopen: () => new RemovalNotes(documents, new Map()) };
 }
 
-it('D44: a document without moved values gets no note', () => {
+it('a document without moved values gets no note', () => {
   const { stored, remove } = openNotes();
 
   remove('j', { key: 'missing', state: plain });
@@ -56,7 +56,7 @@ it('D44: a document without moved values gets no note', () => {
   expect(stored.size).toBe(0);
 });
 
-it('D44: a note goes once it is finished, or its document is erased', () => {
+it('a note goes once it is finished, or its document is erased', () => {
   const { notes, stored, remove } = openNotes();
   remove('finished');
   remove('erased');
@@ -68,7 +68,7 @@ it('D44: a note goes once it is finished, or its document is erased', () => {
   expect(stored.size).toBe(0);
 });
 
-it('D44: a shelved note is due again at each start, until it is too old', () => {
+it('a shelved note is due again at each start, until it is too old', () => {
   const { notes, stored, remove, reopen } = openNotes();
   remove('j');
 
@@ -82,7 +82,7 @@ it('D44: a shelved note is due again at each start, until it is too old', () => 
   expect(stored.size).toBe(0);
 });
 
-it('D44: a note that is too long still names its document', () => {
+it('a note that is too long still names its document', () => {
   const { notes, remove } = openNotes();
 
   remove('j', { key: 'k'.repeat(migrationLimits.lateRemovalBytes) });
@@ -90,7 +90,7 @@ it('D44: a note that is too long still names its document', () => {
   expect(notes.pending().map((one) => [one.id, one.read()])).toEqual([['j', undefined]]);
 });
 
-it('D44: for lack of room, the oldest notes name only their documents, and then only their collection', () => {
+it('for lack of room, the oldest notes name only their documents, and then only their collection', () => {
   const { notes, remove } = openNotes();
   const key = 'k'.repeat(45_000);
 
@@ -104,7 +104,7 @@ it('D44: for lack of room, the oldest notes name only their documents, and then 
   expect((pending.length - shortened.length) * key.length).toBeLessThan(migrationLimits.allLateRemovalBytes);
 });
 
-it('D48: the oldest vacated field makes room, and no key is stored as text', () => {
+it('the oldest vacated field makes room, and no key is stored as text', () => {
   const { notes, stored, reopen } = openNotes();
   const keys = Array.from({ length: migrationLimits.vacatedFields }, (_, index) => `secret ${index}`);
   const operations = [{ collection: 'jobs', id: 'j', operations: [move, ...keys.map(removing)] }];
@@ -117,7 +117,7 @@ it('D48: the oldest vacated field makes room, and no key is stored as text', () 
   expect(recordIn(stored.get('vacated'))).not.toContain('secret');
 });
 
-it('D50: an arrival is stored once, and is never due', () => {
+it('an arrival is stored once, and is never due', () => {
   const { arrive, reopen } = openNotes();
 
   for (const number of [1, 2, 1]) arrive('j', { number });
@@ -127,7 +127,7 @@ it('D50: an arrival is stored once, and is never due', () => {
   expect(reopened.pending()).toEqual([]);
 });
 
-it('D50, X3: no arrival keeps a key of an erased document', () => {
+it('X3: no arrival keeps a key of an erased document', () => {
   const { stored, arrive, remove } = openNotes();
   const text = () => [...stored.values()].map(recordIn).join();
   arrive('j', { key: 'secret' });
@@ -139,7 +139,7 @@ it('D50, X3: no arrival keeps a key of an erased document', () => {
   expect(text()).not.toContain('secret');
 });
 
-it('D50: the oldest arrivals make room first, also after a restart', () => {
+it('the oldest arrivals make room first, also after a restart', () => {
   const { arrive, remove, reopen } = openNotes();
   const key = 'k'.repeat(45_000);
   const ids = Array.from({ length: 250 }, (_, index) => `${index}`);

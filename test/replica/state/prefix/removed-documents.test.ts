@@ -9,7 +9,7 @@ const head = { log: 'log', position: 9, mark: markAtStart('log') };
 const vw = { collection: 'cars', id: 'vw', position: 3, time: at(1_000) };
 const bmw = { collection: 'cars', id: 'bmw', position: 4, time: at(2_000) };
 
-describe('P28: removed documents', () => {
+describe('removed documents', () => {
   it('are kept for 30 days after their removal, by the newest time in the log', () => {
     const prefix = prefixAt(head);
     const { removed } = prefix;

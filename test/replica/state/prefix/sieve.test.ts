@@ -147,7 +147,7 @@ function expectSameVerdicts(bytes: Uint8Array, filters: readonly Filter[], field
   });
 }
 
-describe('Q93: a test on stored bytes', () => {
+describe('a test on stored bytes', () => {
   it('equals the test on the decoded document, for any value, form, merge and implied value', async () => {
     const verdicts: boolean[] = [];
     await fc.assert(
@@ -198,7 +198,7 @@ describe('Q93: a test on stored bytes', () => {
   });
 });
 
-describe('Q70: a partial document with implied values', () => {
+describe('a partial document with implied values', () => {
   function valuesOf(bytes: Uint8Array, fields: readonly ImpliedField[]) {
     const implied = new ImpliedValues(new Map([['cars', fields]]));
     const reader = new PartReader('cars', ['a', 'b', 'c'], undefined, implied);
@@ -226,7 +226,7 @@ describe('Q70: a partial document with implied values', () => {
   });
 });
 
-describe('Q93: a scan of a data folder', () => {
+describe('a scan of a data folder', () => {
   const stateOf = (color: string) => written(undefined, 1, [create, assign(['color'], color)]);
   const red = selectionOf({ kind: 'eq', path: ['color'], value: 'red' }, []);
   const scan = (documents: PrefixDocuments, selection = red) =>

@@ -43,7 +43,7 @@ const loaded = async (site: TestSite) => {
 };
 
 describe('healing', () => {
-  it('P43: begins a log that grew from the healer’s, with all its documents', async () => {
+  it('begins a log that grew from the healer’s, with all its documents', async () => {
     const { site, inside, parts } = await rolledBackSite();
     expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe('healed');
     expect(isGrown(site.head.log)).toBe(true);
@@ -63,7 +63,7 @@ describe('healing', () => {
     expect((await loaded(site)).origins).toEqual(new Map([[other, 2]]));
   });
 
-  it('P46: appends the entries of the current log, and those that both have only once', async () => {
+  it('appends the entries of the current log, and those that both have only once', async () => {
     const { site, inside, parts } = await rolledBackSite();
     site.append(write('d.dddddddd', 1, { id: 'fiat', position: 1 }));
     const found = foundIn(site);
@@ -76,20 +76,17 @@ describe('healing', () => {
     expect(Object.fromEntries(prefix.origins)).toEqual({ [other]: 2, 'd.dddddddd': 2 });
   });
 
-  it.each(['heal', 'snapshot'] as const)(
-    'P45: does nothing while another replica has the lease to %s',
-    async (kind) => {
-      const { site, inside, parts } = await rolledBackSite();
-      const before = site.head;
-      await site.snapshots.takeLease(kind, 'somebody', 60_000);
-      expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe('not now');
-      expect([site.head, site.redis.snapshots.contents.chunks.size]).toEqual([before, 0]);
-      // The replica has released its lease, and the other replica still has its own.
-      expect(await site.snapshots.takeLease(kind, 'another', 1)).toBe(false);
-      const free = kind === 'heal' ? 'snapshot' : 'heal';
-      expect(await site.snapshots.takeLease(free, 'another', 1)).toBe(true);
-    },
-  );
+  it.each(['heal', 'snapshot'] as const)('does nothing while another replica has the lease to %s', async (kind) => {
+    const { site, inside, parts } = await rolledBackSite();
+    const before = site.head;
+    await site.snapshots.takeLease(kind, 'somebody', 60_000);
+    expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe('not now');
+    expect([site.head, site.redis.snapshots.contents.chunks.size]).toEqual([before, 0]);
+    // The replica has released its lease, and the other replica still has its own.
+    expect(await site.snapshots.takeLease(kind, 'another', 1)).toBe(false);
+    const free = kind === 'heal' ? 'snapshot' : 'heal';
+    expect(await site.snapshots.takeLease(free, 'another', 1)).toBe(true);
+  });
 
   it('P47: does nothing to a log that has changed since it was read', async () => {
     const { site, inside, parts } = await rolledBackSite();

@@ -114,7 +114,7 @@ it('P44: the stored part of a log begins at one of its snapshots, or at position
   ]);
 });
 
-describe('P45: among the candidates that may heal', () => {
+describe('among the candidates that may heal', () => {
   const candidate = (origin: string, keptFrom: number, position: number, closedLogs = 0): Candidate => ({
     origin,
     keptFrom,

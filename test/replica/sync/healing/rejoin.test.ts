@@ -148,8 +148,8 @@ describe('a replica that rejoins', () => {
   });
 
   it.each([
-    ['P31: loads a state beside its own if the log was trimmed past it, and swaps them', 2, ['swap'], ['bmw', 'vw']],
-    ['P95: prepares that swap, and lists no documents, if too many differ', 1, ['prepare', 'swap'], undefined],
+    ['loads a state beside its own if the log was trimmed past it, and swaps them', 2, ['swap'], ['bmw', 'vw']],
+    ['prepares that swap, and lists no documents, if too many differ', 1, ['prepare', 'swap'], undefined],
   ])('%s', async (_, most, steps, changed) => {
     const { site, host, rejoin } = await standing(1, most);
     const ahead = new Inside(site, { origin: 'c.cccccccc' }).open();
@@ -193,7 +193,7 @@ describe('a replica that rejoins', () => {
     expect(host.swapped?.changed).toEqual(expect.arrayContaining(['vw', 'bmw', 'fiat']));
   });
 
-  it('P45: heals after two heartbeats if there is no log and no better candidate', async () => {
+  it('heals after two heartbeats if there is no log and no better candidate', async () => {
     const { site, host, rejoin, beats } = await standing();
     site.redis.setBack({ ...site.redis.contents, head: undefined, stream: [], origins: new Map() });
     rejoin.begin('it is gone');
@@ -211,7 +211,7 @@ describe('a replica that rejoins', () => {
     expect([host.swapped?.prefix.head, host.swapped?.changed, rejoin.mayHeal]).toEqual([site.head, [], false]);
   });
 
-  it('P45: no longer announces that it may heal once the log continues after all', async () => {
+  it('no longer announces that it may heal once the log continues after all', async () => {
     const { site, host, rejoin } = await standing();
     const before = site.redis.contents;
     site.redis.setBack({ ...before, head: undefined, stream: [], origins: new Map() });
@@ -227,7 +227,7 @@ describe('a replica that rejoins', () => {
     await expect.poll(() => rejoin.mayHeal).toBe(false);
   });
 
-  it('P45: lets a better candidate heal first, for some heartbeats', async () => {
+  it('lets a better candidate heal first, for some heartbeats', async () => {
     const { site, others, rejoin, beats } = await standing();
     site.redis.setBack({ ...site.redis.contents, head: undefined, stream: [], origins: new Map() });
     others.push({ origin: other, position: 9, keptFrom: 0, closedLogs: 0 });
@@ -307,7 +307,7 @@ describe('a replica whose log has an entry that does not decode', () => {
     await expect.poll(() => host.did).toEqual([`missing ${'0'.repeat(32)}`]);
   });
 
-  it('P63: does not load a snapshot that ends before the entry', async () => {
+  it('does not load a snapshot that ends before the entry', async () => {
     const { site, inside, host, rejoin } = await standing();
     const name = await snapshot({ site, inside });
     rejoin.passBlock();

@@ -85,7 +85,7 @@ describe('an outbox that is attached', () => {
     expect([site.contents, inside.unsent.isEmpty, inside.outbox.problem]).toEqual([[`${me} 1`], true, undefined]);
   });
 
-  it('P82: sends a write again at once if the site has a new format', async () => {
+  it('sends a write again at once if the site has a new format', async () => {
     const site = new TestSite();
     const inside = new Inside(site, { reads: [firstFormat, baseFormat + 1] }).open();
     expect(await inside.push(write(me, 1))).toBe('shown');
@@ -106,7 +106,7 @@ describe('an outbox that is attached', () => {
     ]);
   });
 
-  it('P84: sends no write in a format that its version does not read', async () => {
+  it('sends no write in a format that its version does not read', async () => {
     const site = new TestSite();
     const inside = new Inside(site, { journal: new TestJournal() }).open();
     site.redis.format = baseFormat + 1;

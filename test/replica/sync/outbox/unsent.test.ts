@@ -158,7 +158,7 @@ describe('a transaction from the journal of the last process', () => {
   const revealed = (unsent: Unsent, origins: Readonly<Record<string, number>>) =>
     unsent.reveal(new Map(Object.entries(origins))).map(({ origin, number }) => `${origin} ${number}`);
 
-  it('P49: is shown once everything that it saw is here, in order', () => {
+  it('is shown once everything that it saw is here, in order', () => {
     const { unsent } = setUp();
     unsent.addHidden(write('a', 2));
     unsent.addHidden(write('a', 3));
@@ -172,7 +172,7 @@ describe('a transaction from the journal of the last process', () => {
     expect(revealed(unsent, { a: 9, b: 9 })).toEqual([]);
   });
 
-  it('P49: stays hidden if a transaction that it saw is missing', () => {
+  it('stays hidden if a transaction that it saw is missing', () => {
     const { unsent } = setUp();
     unsent.addHidden(write('b', 1, { seen: { a: 3, c: 1 } }));
     expect(revealed(unsent, { a: 3 })).toEqual([]);

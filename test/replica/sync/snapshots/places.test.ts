@@ -8,7 +8,7 @@ it.each([
   { site: 'all replicas name the bucket', place: snapshotBucket },
   { site: 'a replica lacks the setting', areAlike: false, place: 'REDIS' },
   { site: 'the replica has not heard its peers yet', hasListened: false, place: undefined },
-])('N1, N4: the first generation has its place if $site', ({ place, ...site }) => {
+])('the first generation has its place if $site', ({ place, ...site }) => {
   const { areAlike = true, hasListened = true } = site;
   const peers = { hasListened: () => hasListened, allStoreIn: () => areAlike };
 

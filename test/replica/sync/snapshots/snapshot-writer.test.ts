@@ -60,7 +60,7 @@ function importingReplica() {
 }
 
 describe('the writer of generations', () => {
-  it('N9: finishes them and trims the log while an import appends twelve chunks in each turn', async () => {
+  it('finishes them and trims the log while an import appends twelve chunks in each turn', async () => {
     const { site, writer, turn, logBytes } = importingReplica();
     let peak = 0;
 

@@ -17,13 +17,13 @@ const write = (bucket: MemoryBucket, digit: string, base?: BucketWriting['base']
   });
 
 describe('writing a generation to a bucket', () => {
-  it('N1: fails if the bucket does not take its last objects', async () => {
+  it('fails if the bucket does not take its last objects', async () => {
     const bucket = Object.assign(new MemoryBucket(), { isAway: true });
 
     await expect(write(bucket, '1')).rejects.toThrow(BucketUnavailableError);
   });
 
-  it('N11: names a chunk again only if the bucket still has it', async () => {
+  it('names a chunk again only if the bucket still has it', async () => {
     const bucket = new MemoryBucket();
     const generation = await write(bucket, '1');
     const reusedBy = async (digit: string) =>

@@ -16,7 +16,7 @@ async function idsIn(path: string): Promise<readonly string[] | undefined> {
   return ids;
 }
 
-it('P92: a start beside a site does not use a state with a damaged document', async () => {
+it('a start beside a site does not use a state with a damaged document', async () => {
   await using folder = await temporaryFolder();
   {
     await using a = await openEmbedded(folder.path);
@@ -31,7 +31,7 @@ it('P92: a start beside a site does not use a state with a damaged document', as
   expect(await idsIn(folder.path)).toBeUndefined();
 });
 
-it('P92: an embedded site starts from its log if both its documents and their index are damaged', async () => {
+it('an embedded site starts from its log if both its documents and their index are damaged', async () => {
   await using folder = await temporaryFolder();
   {
     await using a = await openEmbedded(folder.path);

@@ -198,7 +198,7 @@ describe('the origin of a process', () => {
     return started;
   };
 
-  it('P51: is that of the previous process if that closed cleanly and the log agrees', async () => {
+  it('is that of the previous process if that closed cleanly and the log agrees', async () => {
     const { site, options } = await closedCleanly();
     expect(await chooseOrigin(options, 'a.freshone', true)).toEqual({ origin: me, secret });
     // The claim replaced the secret, so nobody else can claim with the old one.
@@ -211,7 +211,7 @@ describe('the origin of a process', () => {
     ['the log has another number', (mark) => ({ ...mark, number: 2 })],
     ['the log has another secret', (mark) => ({ ...mark, secret: 'guessed' })],
     ['the replica has another name now', (mark) => ({ ...mark, origin: 'z.aaaaaaaa' })],
-  ])('P51: is a new one if %s', async (_, change) => {
+  ])('is a new one if %s', async (_, change) => {
     const { journal, options } = await closedCleanly();
     if (journal.mark === undefined) throw new Error('it closed cleanly');
     journal.mark = change(journal.mark);
@@ -219,7 +219,7 @@ describe('the origin of a process', () => {
     expect(journal.mark).toBeUndefined();
   });
 
-  it('P51: is a new one if the site does not answer; the clean mark stays', async () => {
+  it('is a new one if the site does not answer; the clean mark stays', async () => {
     const { journal, options } = await closedCleanly();
     expect(await chooseOrigin(options, 'a.freshone', false)).toEqual({ origin: 'a.freshone', secret });
     expect(journal.mark).toBeDefined();
