@@ -103,7 +103,7 @@ export class LossJudge implements Disposable {
 
   /**
    * Whether a row or one of its owners was erased. A lost row has no tombstone of its own if its owner was erased after
-   * the restore. This reveals nothing new, as any writer of the row is told of the erasure too.
+   * the restore. This reveals nothing new, as each writer of the row is told of the erasure too.
    */
   #isErased(row: StoredDocument): boolean {
     const states = statesOf(this.#view);

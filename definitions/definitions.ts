@@ -237,7 +237,7 @@ export interface ApiOptions {
   readonly nonNull: boolean;
   /** Whether defaults stand in for missing values. */
   readonly readDefaults: boolean;
-  /** The options that the app has set itself. Where a default could show users too much, the start asks for a choice. */
+  /** The options that the app has set. Where a default could show users too much, the start asks for a choice. */
   readonly stated: Partial<Omit<ApiOptions, 'stated'>>;
 }
 

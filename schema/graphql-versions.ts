@@ -7,13 +7,15 @@ import * as graphql from 'graphql';
 
 const is16 = graphql.versionInfo.major === 16;
 
+/** Version 16 takes the arguments as they are, and validates them itself. */
+const createSourceStream = graphql.createSourceEventStream as (
+  args: ExecutionArgs | graphql.ValidatedSubscriptionArgs,
+) => ReturnType<typeof graphql.createSourceEventStream>;
+
 /** Calls the resolver that opens the source of a subscription's events. */
 export function openSourceStream(args: ExecutionArgs) {
-  // Version 16 takes the arguments as they are, and validates them itself.
-  const validated = is16
-    ? (args as unknown as graphql.ValidatedSubscriptionArgs)
-    : graphql.validateSubscriptionArgs(args);
-  return 'schema' in validated ? graphql.createSourceEventStream(validated) : { errors: validated };
+  const validated = is16 ? args : graphql.validateSubscriptionArgs(args);
+  return 'schema' in validated ? createSourceStream(validated) : { errors: validated };
 }
 
 /**

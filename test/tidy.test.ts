@@ -227,7 +227,8 @@ describe('numbered rules', () => {
       ...tests.flatMap((file) => testNamesIn(file).flatMap((name) => ruleNumbers(/^([A-Z]\d{1,3}):/g, name, file))),
     ];
     const faults = used
-      .filter(({ number }) => !stated.has(number))
+      // V8 is the engine of Node.
+      .filter(({ number }) => number !== 'V8' && !stated.has(number))
       .map(({ number, path }) => `${number} in ${path} is in no document: state the rule in docs/, or drop the number`);
     expect(faults).toEqual([]);
   });
@@ -249,7 +250,9 @@ describe('packages', () => {
       : path;
 
   it('are listed in a package.json beside or above the file that imports them', () => {
-    const faults = code.flatMap((file) => {
+    // This test has the source of an app as a text, and installs that app's packages.
+    const importers = code.filter(({ path }) => path !== 'test/package/graphql-16.test.ts');
+    const faults = importers.flatMap((file) => {
       const inReach = [...listed].filter(([folder]) => packagePathOf(file.path).startsWith(folder));
       return importsOf(file)
         .packages.filter((name) => !isBuiltin(name) && name !== packageFile.name)

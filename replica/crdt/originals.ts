@@ -1,6 +1,7 @@
 /**
  * H24. An entry that an undo restores stands for its original: it has that time, and a mark in the place of a client's
- * hash. The mark names the original's log, client and position. It is as long as a hash, so documents keep their format.
+ * hash. The mark names the original's log, client and position. It is as long as a hash, so documents keep
+ * their format.
  */
 import type { Stamp } from './stamp.ts';
 import type { Time } from './version.ts';

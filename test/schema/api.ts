@@ -82,7 +82,7 @@ export interface ApiOptions extends Partial<Given> {
 
 const elapsed = () => performance.now();
 
-/** These tests store and inspect documents through the generic API, as any principal. Definitions may say otherwise. */
+/** These tests store and inspect documents through the generic API, for each principal. Definitions may say otherwise. */
 function withGenericApi(definitions: Definitions): Definitions {
   const { api } = definitions;
   return { ...definitions, api: { ...api, generic: api.stated.generic ?? api.generated } };

@@ -13,6 +13,8 @@ export const client = createClient<Collections>({
   accessToken: () => token,
   // A crew on a weak line goes on as soon as the phone has stored a write.
   waitFor: 'device',
+  // A refusal that reaches its caller is shown there.
+  listRefusals: false,
   ...(token && { storage: indexedDbStorage('inspections'), ...offline }),
 });
 if (token) client.preload(fieldWork).catch(console.warn);

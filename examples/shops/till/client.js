@@ -25,4 +25,6 @@ export const client = createClient({
   resolvers,
   // A sale does not wait for the server. The page lists its refusals.
   waitFor: 'device',
+  // A refusal that reaches its caller is shown there.
+  listRefusals: false,
 });

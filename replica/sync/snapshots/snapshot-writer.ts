@@ -1,8 +1,7 @@
 /**
  * Writes snapshots, trims the log, and deletes generations that no manifest names. Any replica may do it; a lease
  * decides which one does. The writer may die, pause or lose the lease at any step: its chunks expire or the next writer
- * deletes them, and the site takes none of its later steps. docs/internals/protocol.md, P19 to P28 and P32;
- * docs/internals/snapshots-in-a-bucket.md.
+ * deletes them, and the site refuses its later steps.
  */
 
 import { BucketUnavailableError, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';

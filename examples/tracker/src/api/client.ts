@@ -18,6 +18,8 @@ export const client = createClient<Collections>({
   ...(userId && { storage: indexedDbStorage(storageName), resolvers }),
   // A dialog closes as soon as the browser has stored its write.
   waitFor: 'device',
+  // A refusal that reaches its caller is shown there.
+  listRefusals: false,
 });
 
 /** Offline, a user also searches, opens other issues and founds workspaces. The access rules are the only filter. */
