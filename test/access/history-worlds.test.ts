@@ -69,5 +69,5 @@ it('H7: a reader cannot tell apart two histories that differ in what the reader 
     },
   );
   await fc.assert(property, { numRuns: scaled(25) });
-  expect(versions).toBeGreaterThan(50);
+  expect(versions).toBeGreaterThan(scaled(50));
 });

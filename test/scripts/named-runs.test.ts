@@ -8,7 +8,7 @@ import { root } from '../tidy/source-files.ts';
 const { bench, soak, ...others } = packageFile.scripts;
 
 const run = (script: string, ...args: readonly string[]) =>
-  spawnSync(process.execPath, ['--import', ...script.split(' '), ...args], { cwd: root, encoding: 'utf8' });
+  spawnSync(process.execPath, [...script.split(' ').slice(1), ...args], { cwd: root, encoding: 'utf8' });
 
 it('no bench or soak gets a script of its own', () => {
   const aliases = Object.entries(others).filter((entry) => /^bench|bench\/|soak|TEST_TIMES/.test(entry.join(' ')));

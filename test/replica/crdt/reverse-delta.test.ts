@@ -49,6 +49,6 @@ it.each(Object.entries(requests))(
       }
     });
     await fc.assert(property, { numRuns: scaled(150) });
-    expect(reversals).toBeGreaterThan(300);
+    expect(reversals).toBeGreaterThan(scaled(300));
   },
 );

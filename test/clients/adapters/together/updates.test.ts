@@ -67,7 +67,7 @@ it('an update with changed bytes is refused, or leaves a document that can be ed
     doc.getText().insert(0, 'goes on');
     expect(textOf([Y.encodeStateAsUpdate(doc)])).toContain('goes on');
   }
-  expect(taken).toBeGreaterThan(50);
+  expect(taken).toBeGreaterThan(scaled(50));
 });
 
 it('equal initial texts are one update, and different ones converge', () => {
