@@ -18,7 +18,20 @@ interface Difference {
   readonly reason: string;
 }
 
-const differences: readonly Difference[] = [];
+const differences: readonly Difference[] = [
+  {
+    page: 'docs/clients/files.md',
+    shown: 'api: { generic: false, nonNull: true }',
+    today: 'api: { generic: false, nonNull: true, generated: true }',
+    reason: 'An app whose typeDefs define a root type must choose.',
+  },
+  {
+    page: 'docs/guide/older-releases.md',
+    shown: "collection('Order', { total: int() }) }",
+    today: "collection('Order', { total: int() }) }, { api: { generic: true } }",
+    reason: 'An app whose users call the generic API must turn it on.',
+  },
+];
 
 function asOfToday(block: Block): Block {
   const known = differences.filter(({ page }) => page === block.page);
