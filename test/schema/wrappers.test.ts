@@ -3,6 +3,7 @@ import { type GraphQLSchema, getOperationAST, parse } from 'graphql';
 import { expect, it } from 'vitest';
 import { invariant } from '../../common/invariant.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
+import { RequestMemory } from '../../resolvers/request-memory.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { Plan } from '../../server/operation/plans/plan.ts';
 import { openServer } from '../servers/tideline.ts';
@@ -18,6 +19,7 @@ function wrappersIn(schema: GraphQLSchema, query: string): readonly string[] {
   let stack = '';
   const context = {
     turns: {},
+    memory: new RequestMemory(),
     get definitions() {
       stack = new Error().stack ?? '';
       throw new RangeError('the resolver has begun');
@@ -29,9 +31,10 @@ function wrappersIn(schema: GraphQLSchema, query: string): readonly string[] {
 
 it('A planned mutation passes the wrapper of clientMutationId only if it names one, and never that of devices', () => {
   const schema = buildSchema(checkDefinitions({}));
+  const always = ['profiled-fields', 'bounded-results'];
 
-  expect(wrappersIn(schema, upsert(''))).toEqual(['profiled-fields']);
-  expect(wrappersIn(schema, upsert('clientMutationId: "a"'))).toEqual(['client-mutation-ids', 'profiled-fields']);
+  expect(wrappersIn(schema, upsert(''))).toEqual(always);
+  expect(wrappersIn(schema, upsert('clientMutationId: "a"'))).toEqual(['client-mutation-ids', ...always]);
 });
 
 it.each([
