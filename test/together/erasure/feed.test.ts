@@ -1,11 +1,12 @@
 /** What the reader of a feed learns of erasures, if rules hide some documents. */
+import { isDeepStrictEqual } from 'node:util';
 import { beforeEach, expect, it } from 'vitest';
 import { claim, collection, defineCollections, feed, id, signedIn } from '../../../definitions/language.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { jwtSecret } from '../../server/identity/tokens.ts';
 import { user } from '../../server/sinks/site.ts';
 import { openSite, type Site } from '../../server/sinks/world-site.ts';
-import { openWorld, settled } from '../../world/present.ts';
+import { openWorld, settled, until } from '../../world/present.ts';
 
 beforeEach(openWorld);
 
@@ -30,8 +31,8 @@ const give = (site: Site, card: string, owner: string) =>
 async function erase(site: Site, card: string) {
   const asked = `(collection: "cards", id: "${card}") { state }`;
   await site.run(`mutation { erase${asked} }`);
-  await settled();
-  expect(await site.run(`{ erasure${asked} }`)).toEqual({ erasure: { state: 'DONE' } });
+  // A replica that has just started listens for its peers before it forgets, and the site is quiet meanwhile.
+  await until(async () => isDeepStrictEqual(await site.run(`{ erasure${asked} }`), { erasure: { state: 'DONE' } }));
 }
 
 it('names each erased document by the mark that it came with, also after a restart', async () => {
