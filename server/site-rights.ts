@@ -98,7 +98,7 @@ export class SiteRights implements Disposable {
     this.#watch = watch(this.#options.replica, [...recordCollections, pendingRemovalsCollection], () => {
       const hasChanged = this.#learn();
       if (hasChanged && !this.#options.isOpen) for (const listener of this.#listeners) listener();
-      // The records of a server that has not passed its upgrade check would pass for those of 0.3.0.
+      // A record stays for good, so a server whose upgrade check may yet refuse the start must not write one.
       if (this.#isStarted && this.#unstored().length > 0) this.#storeAfter(0);
     });
     this.#learn();

@@ -128,7 +128,8 @@ const largeFrameBytes = 16 * 1024;
 
 /**
  * @param log the log to which the deltas are appended
- * @param batchFormat the lowest format; the deltas may need a later one
+ * @param batchFormat the lowest format; the deltas may need a later one. Logs get `fieldsFormat`. The lower ones let
+ *   tests make the entries of older releases, which must stay readable.
  */
 export function* encodeBatch(
   log: LogId,
