@@ -9,6 +9,7 @@ import type { Steps } from '../environment/turns.ts';
 import type { KeptTransaction } from '../history/kept-entries.ts';
 import { type FormatRange, readableFormats } from '../log/formats.ts';
 import { noGeneration } from '../log/ids.ts';
+import type { LogEntry } from '../log/log.ts';
 import type { GenerationName, Manifest } from '../log/snapshots.ts';
 import type { ReplicaTiming, RunningOptions } from '../options.ts';
 import type { StatusWatch } from '../readers/status-watch.ts';
@@ -201,10 +202,12 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     prefix: Prefix,
     changed: readonly (readonly [collection: string, id: string])[] | undefined,
     lacking: readonly KeptTransaction[],
+    following: readonly LogEntry[],
   ): void {
     if (!this.#open) return;
     this.#link.dispatch({ kind: 'rejoined' });
     swapPrefix(this.#open.parts, prefix, changed, lacking);
+    this.#open.parts.follower.resume(following);
     this.#options.tableWriter.begin(prefix, false);
     this.#open.parts.outbox.reconnect();
   }

@@ -16,14 +16,13 @@ export function prepareSwap({ readers }: Parts, prefix: Prefix): Steps<void> {
 }
 
 /**
- * P48. Replaces the state in one turn, and follows the log from the new position. Transactions that were applied,
- * journaled or staged here and that the new prefix lacks are sent again. They stay visible if everything that they saw
- * is here.
+ * P48. Replaces the state in one turn. Transactions that were applied, journaled or staged here and that the new prefix
+ * lacks are sent again. They stay visible if everything that they saw is here.
  * @param changed documents that differ between the two prefixes; undefined after `prepareSwap`
  * @param lacking transactions that were applied here and that the new prefix lacks
  */
 export function swapPrefix(
-  { state, applier, unsent, outbox, readers, follower, seen }: Parts,
+  { state, applier, unsent, outbox, readers, seen }: Parts,
   prefix: Prefix,
   changed: readonly (readonly [collection: string, id: string])[] | undefined,
   lacking: readonly KeptTransaction[],
@@ -48,5 +47,4 @@ export function swapPrefix(
   if (changed === undefined) state.replace(next);
   else state.swap(next, changed);
   readers.feed.end(new HistoryUnavailableError('the log does not continue where this replica stopped reading'));
-  follower.resume();
 }

@@ -71,9 +71,13 @@ export class Follower {
     return this.#early.size;
   }
 
-  /** Continues from the replica's present head, after the replica rejoined the log. */
-  resume(): void {
+  /**
+   * Continues from the replica's present head, after the replica rejoined the log.
+   * @param following entries after that head, which the log may not have any more
+   */
+  resume(following: readonly LogEntry[] = []): void {
     this.#early.clear();
+    for (const entry of following) this.#early.set(entry.first, { entry, deltas: undefined });
     this.readInBackground();
   }
 

@@ -14,12 +14,15 @@ import type { Steps } from '../../environment/turns.ts';
 import type { KeptTransaction } from '../../history/kept-entries.ts';
 import { checkFormat, type FormatRange } from '../../log/formats.ts';
 import { noGeneration } from '../../log/ids.ts';
+import type { LogEntry } from '../../log/log.ts';
 import type { GenerationName, Manifest } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isFurthest } from '../candidate.ts';
 import { requestsIn } from '../forgetting-records.ts';
 import type { Peers } from '../peers.ts';
 import { LoadInterrupted, type LoadParts, loadStored, readManifest } from '../snapshots/load.ts';
+import { LogAhead } from '../snapshots/log-ahead.ts';
+import { PagesInMemory } from '../snapshots/saved-pages.ts';
 import { type HealParts, heal } from './heal.ts';
 import { type Beginning, beginningsOf, decideRejoin, type Found, isWithin } from './rejoin-decision.ts';
 
@@ -54,8 +57,14 @@ export interface RejoinHost {
   /**
    * Replaces the prefix, and follows the log again.
    * @param changed documents that differ; undefined after `prepareSwap`
+   * @param following entries after the new prefix, which the site may have trimmed
    */
-  swap(prefix: Prefix, changed: readonly Key[] | undefined, lacking: readonly KeptTransaction[]): void;
+  swap(
+    prefix: Prefix,
+    changed: readonly Key[] | undefined,
+    lacking: readonly KeptTransaction[],
+    following: readonly LogEntry[],
+  ): void;
   /** The replica can neither load nor heal now. It keeps looking. */
   stopped(problem: string): void;
   learned(manifest: Manifest | undefined): void;
@@ -231,7 +240,7 @@ export class Rejoin {
 
   /** @returns whether the state was swapped */
   async #loadAndSwap(head: Head): Promise<boolean> {
-    const { log, turns, state, host, signal, swappedDocuments } = this.#options;
+    const { log, state, host } = this.#options;
     const own = state.prefix;
     // Do not load everything again until this replica can append what the log lacks.
     if (this.#lacks && !own.kept.lackingFrom(await log.origins())) return false;
@@ -244,14 +253,25 @@ export class Rejoin {
       host.stopped('the current log lacks transactions that this replica no longer keeps one by one');
       return false;
     }
-    const changed = await turns.inBackground(differences(own, loaded.prefix, swappedDocuments));
+    await this.#swap(own, loaded.prefix, lacking);
+    return true;
+  }
+
+  /**
+   * Preparing a swap reads every document, and may take longer than the site keeps its log. So the log is saved
+   * meanwhile: otherwise the new state would be out of date too, and the replica would load for ever.
+   */
+  async #swap(own: Prefix, loaded: Prefix, lacking: readonly KeptTransaction[]): Promise<void> {
+    const { turns, host, signal, swappedDocuments } = this.#options;
+    await using ahead = new LogAhead({ ...this.#options, pages: new PagesInMemory() }, loaded.head);
+    const changed = await turns.inBackground(differences(own, loaded, swappedDocuments));
     if (changed === undefined)
-      for (const _ of host.prepareSwap(loaded.prefix)) {
+      for (const _ of host.prepareSwap(loaded)) {
         await turns.pause('background');
         if (signal.aborted) break;
       }
-    if (!signal.aborted) host.swap(loaded.prefix, changed, lacking);
-    return true;
+    const following = await ahead.takeAll();
+    if (!signal.aborted) host.swap(loaded, changed, lacking, following);
   }
 }
 

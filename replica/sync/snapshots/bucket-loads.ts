@@ -11,6 +11,7 @@ import type { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import type { Tables } from '../../table/table.ts';
 import type { ChunkSource } from './chunk-source.ts';
 import { LogAhead } from './log-ahead.ts';
+import { PagesInTable } from './saved-pages.ts';
 
 export interface BucketLoadsParts {
   readonly log: Pick<Log, 'read' | 'head'>;
@@ -46,7 +47,7 @@ export class BucketLoads {
   begin({ name, begin }: Generation, source: ChunkSource, documents: PrefixDocuments): BucketLoad {
     const { onDisk, inMemory } = bucketLimits.logAheadBytes;
     const mostBytes = this.#parts.tables.keepEntries ? onDisk : inMemory;
-    const log = new LogAhead({ ...this.#parts, documents, mostBytes }, begin);
+    const log = new LogAhead({ ...this.#parts, pages: new PagesInTable(documents, mostBytes) }, begin);
     this.#current = { generation: name, log };
     return {
       log,

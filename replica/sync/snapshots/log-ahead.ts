@@ -1,24 +1,17 @@
-/**
- * Reads the log while a generation is loaded, so that the site may trim it meanwhile. The pages wait in the new
- * table, and leave it before it becomes whole.
- */
+/** Reads the log while a state is loaded or prepared for a swap, so that the site may trim the log meanwhile. */
 import { isUndecodable, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
-import { invariant } from '../../../common/invariant.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import type { Head, LogId, Position } from '../../crdt/version.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { Log, LogEntry } from '../../log/log.ts';
-import { decodeRun, encodeRun } from '../../log/run.ts';
-import type { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
-import { logAheadCollection as collection } from '../../values/collections.ts';
+import type { SavedPages } from './saved-pages.ts';
 
 export interface LogAheadParts {
   readonly log: Pick<Log, 'read' | 'head'>;
-  readonly documents: PrefixDocuments;
+  readonly pages: SavedPages;
   readonly timers: Timers;
   /** The pause at the log's end, and before the first page: a short load stores none. */
   readonly heartbeatMilliseconds: number;
-  readonly mostBytes: number;
 }
 
 export class LogAhead implements AsyncDisposable {
@@ -26,9 +19,6 @@ export class LogAhead implements AsyncDisposable {
   readonly #log: LogId;
   /** The end of the last stored page. */
   #position: Position;
-  #storedPages = 0;
-  #takenPages = 0;
-  #bytes = 0;
   #timer: Disposable | undefined;
   #reading: Promise<void> | undefined;
   #isStopped = false;
@@ -42,7 +32,7 @@ export class LogAhead implements AsyncDisposable {
   }
 
   get hasPages(): boolean {
-    return this.#takenPages < this.#storedPages;
+    return !this.#parts.pages.isEmpty;
   }
 
   /** @throws {LogReplacedError} the log does not continue after the stored pages, so the load is in vain */
@@ -53,13 +43,15 @@ export class LogAhead implements AsyncDisposable {
   /** Gives each stored page once, in their order, and then reads the log itself. */
   async read(log: LogId, after: Position, count: number): Promise<readonly LogEntry[]> {
     if (!this.hasPages) await this.#stop();
-    if (!this.hasPages) return this.#parts.log.read(log, after, count);
-    const bytes = this.#parts.documents.table.get(collection, `${this.#takenPages}`);
-    invariant(bytes !== undefined, 'a table shows each write that has settled');
-    // Entries are views of their bytes, which the table reuses.
-    const page = decodeRun(Buffer.from(bytes));
-    this.#dropPage();
-    return page;
+    return this.hasPages ? this.#parts.pages.shift() : this.#parts.log.read(log, after, count);
+  }
+
+  /** Stops reading, and gives all stored entries, in their order. */
+  async takeAll(): Promise<readonly LogEntry[]> {
+    await this.#stop();
+    const pages: (readonly LogEntry[])[] = [];
+    while (this.hasPages) pages.push(this.#parts.pages.shift());
+    return pages.flat();
   }
 
   head(): Promise<Head | undefined> {
@@ -68,11 +60,7 @@ export class LogAhead implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#stop();
-    while (this.hasPages) this.#dropPage();
-  }
-
-  #dropPage(): void {
-    this.#parts.documents.set(collection, `${this.#takenPages++}`, undefined);
+    this.#parts.pages.clear();
   }
 
   async #stop(): Promise<void> {
@@ -98,16 +86,12 @@ export class LogAhead implements AsyncDisposable {
 
   /** Stops where the log ended at the call: following each new entry would cost a write of the disk for each. */
   async #readToEnd(): Promise<void> {
-    const { log, documents, mostBytes } = this.#parts;
+    const { log, pages } = this.#parts;
     const end = (await log.head())?.position ?? 0;
-    while (!this.#isStopped && this.#bytes < mostBytes) {
+    while (!this.#isStopped && !pages.isFull) {
       const [first, ...others] = await log.read(this.#log, this.#position, logLimits.readEntries);
       if (!first) return;
-      const state = encodeRun([first, ...others]);
-      const record = { collection, id: `${this.#storedPages}`, state, removed: undefined };
-      await documents.table.write({ documents: [record], origins: new Map(), runs: [], whole: undefined });
-      this.#storedPages += 1;
-      this.#bytes += state.length;
+      await pages.push([first, ...others]);
       this.#position = (others.at(-1) ?? first).last;
       if (this.#position >= end) return;
     }

@@ -3,6 +3,7 @@ import type { Steps } from '../../../../replica/environment/turns.ts';
 import type { KeptTransaction } from '../../../../replica/history/kept-entries.ts';
 import { baseFormat, readableFormats } from '../../../../replica/log/formats.ts';
 import { isGrown, newSecret } from '../../../../replica/log/ids.ts';
+import type { LogEntry } from '../../../../replica/log/log.ts';
 import { defaultTiming } from '../../../../replica/options.ts';
 import type { Prefix } from '../../../../replica/state/prefix/prefix.ts';
 import type { Candidate } from '../../../../replica/sync/candidate.ts';
@@ -34,8 +35,11 @@ class Host implements RejoinHost {
         readonly prefix: Prefix;
         readonly changed: readonly string[] | undefined;
         readonly lacking: readonly KeptTransaction[];
+        readonly following: readonly LogEntry[];
       }
     | undefined;
+  /** While it is true, the preparation of a swap does not end. */
+  isSlow = false;
 
   pause(): void {
     this.did.push('pause');
@@ -46,14 +50,16 @@ class Host implements RejoinHost {
   *prepareSwap(): Steps<void> {
     yield;
     this.did.push('prepare');
+    while (this.isSlow) yield;
   }
   swap(
     prefix: Prefix,
     changed: readonly (readonly [string, string])[] | undefined,
     lacking: readonly KeptTransaction[],
+    following: readonly LogEntry[],
   ): void {
     this.did.push('swap');
-    this.swapped = { prefix, changed: changed?.map(([, id]) => id), lacking };
+    this.swapped = { prefix, changed: changed?.map(([, id]) => id), lacking, following };
   }
   stopped(problem: string): void {
     this.did.push(`stopped: ${problem}`);
@@ -65,8 +71,8 @@ class Host implements RejoinHost {
 }
 
 /** A replica at the end of the log, with all that it needs to rejoin. */
-async function standing(count = 2, swappedDocuments = 100) {
-  const site = new TestSite();
+async function standing(count = 2, swappedDocuments = 100, stepsPerTurn?: number) {
+  const site = new TestSite(stepsPerTurn);
   const inside = new Inside(site).open();
   for (let number = 1; number <= count; number += 1) site.append(write(other, number));
   await inside.follower.catchUp();
@@ -166,6 +172,34 @@ describe('a replica that rejoins', () => {
       .toEqual(['pause', ...steps]);
     expect(host.swapped?.prefix.head).toEqual(site.head);
     expect([host.swapped?.changed, host.swapped?.lacking]).toEqual([changed, []]);
+  });
+
+  it('saves the log while it prepares a slow swap, because the site may trim it meanwhile', async () => {
+    const { site, host, rejoin } = await standing(1, 0, 100);
+    const ahead = new Inside(site, { origin: 'c.cccccccc' }).open();
+    const until = (step: string) =>
+      expect
+        .poll(() => {
+          site.timers.advance(1);
+          return host.did;
+        })
+        .toContain(step);
+    site.append(write(other, 2));
+    await ahead.follower.catchUp();
+    await snapshot({ site, inside: ahead });
+    host.isSlow = true;
+    rejoin.begin('it was trimmed');
+    await until('prepare');
+
+    const appended = site.append(write(other, 3));
+    site.timers.advance(1_000);
+    await new Promise(setImmediate);
+    site.conditions = 'refused';
+    host.isSlow = false;
+    await until('swap');
+
+    expect(host.swapped?.prefix.head.position).toBe(2);
+    expect(host.swapped?.following.map(({ mark }) => mark)).toEqual(appended.map(({ mark }) => mark));
   });
 
   it('P48: appends the transactions that it had applied and that the current log lacks', async () => {
