@@ -6,7 +6,7 @@ import configuration from '../../vitest.config.ts';
 import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
 import { watchProcess } from './process-state.ts';
 import { alwaysQuick, reachedFrom, sortIntoSuites } from './suites.ts';
-import { tiersOf } from './tiers.ts';
+import { alwaysInAll, tiersOf } from './tiers.ts';
 import { longestFirst, timesIn } from './times.ts';
 
 describe('a test file', () => {
@@ -111,11 +111,11 @@ describe('the suites of this repository', () => {
     expect(alwaysQuick.filter((path) => suites.get(path)?.suite !== 'quick')).toEqual([]);
   });
 
-  it('have a file for each filter of the core tier', () => {
+  it('have a file for each filter of the core tier, and for each path that is always in `all`', () => {
     const script = readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8');
     const filters = /^core_tests=\(([^)]*)\)/m.exec(script)?.[1]?.match(/test\/\S+/g);
     const paths = [...suites].flatMap(([path, { tiers }]) => (tiers.includes('all') ? path : []));
-    expect(filters?.filter((filter) => !paths.some((path) => path.startsWith(filter)))).toEqual([]);
+    expect(filters?.concat(alwaysInAll).filter((filter) => !paths.some((path) => path.startsWith(filter)))).toEqual([]);
   });
 
   describe('that need only Node', () => {

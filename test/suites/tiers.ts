@@ -1,10 +1,7 @@
-/** Divides the test files between `.ci/run all`, which has a budget, and `.ci/run release`, which has the rest. */
+/** Divides the test files between `.ci/run all`, which should take 25 minutes at most, and `.ci/run release`. */
 import { secondsOf } from './times.ts';
 
 export type Tier = 'all' | 'release';
-
-/** The recorded times of `all` may add up to this. Three workers then take 20 minutes, and the checks take the rest. */
-export const budgetSeconds = 3_600;
 
 /** A file that took so long waits for the release tier. */
 const longSeconds = 20;
