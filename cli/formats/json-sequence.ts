@@ -2,7 +2,7 @@
  * Finds the documents in JSON Lines, and in JSON whose documents follow each other over any number of lines. It only
  * finds their ends: JSON.parse reads them. Unlike a streaming parser, it can go on behind a damaged one.
  */
-import { endOfString } from '../../replica/values/json-text.ts';
+import { endOfString } from '../../replica/values/json-numbers.ts';
 
 export interface Piece {
   /** The line on which it begins. */

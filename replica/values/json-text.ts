@@ -9,13 +9,12 @@ import { documentLimits } from '../../common/limits/documents.ts';
 import { jsonLimits } from '../../common/limits/json.ts';
 import { codeUnitAt } from './code-units.ts';
 import { keepsDigits, lostDigits } from './integer-digits.ts';
-import { withNumbersRead } from './json-numbers.ts';
+import { endOfString, withNumbersRead } from './json-numbers.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber, numberFrom } from './long-number.ts';
 
 const quote = 0x22;
 const comma = 0x2c;
-const backslash = 0x5c;
 const [openBracket, closeBracket, openBrace, closeBrace] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /**
@@ -89,16 +88,6 @@ export const keepDigits = <Json>(json: Json, text: string): Json =>
   hasManyDigits(text) ? withNumbersRead(json, text, isRounded, numberFrom) : json;
 
 const isRounded = (digits: string): boolean => numberFrom(digits) instanceof LongNumber;
-
-/** @returns the index after the closing quote; without one, the text's end */
-export function endOfString(text: string, start: number): number {
-  for (let end = text.indexOf('"', start + 1); end !== -1; end = text.indexOf('"', end + 1)) {
-    let backslashes = 0;
-    while (codeUnitAt(text, end - 1 - backslashes) === backslash) backslashes += 1;
-    if (backslashes % 2 === 0) return end + 1;
-  }
-  return text.length;
-}
 
 function nameOf(argument: string, keys: readonly string[], within: readonly string[]): string {
   const isWithin = keys.length > within.length && within.every((key, depth) => key === keys[depth]);

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { withNumbersRead } from '../../../replica/values/json-numbers.ts';
 
 const marked = (text: string): unknown =>
@@ -31,4 +31,11 @@ it('reads each number that a double prints otherwise, wherever it stands, and le
 it('does not parse again what JavaScript has written', () => {
   const json = { at: '2026-03-01T10:00:00.000Z', values: [0.1 + 0.2, 1e21, 2 ** 60] };
   expect(withNumbersRead(json, JSON.stringify(json), () => true, String)).toBe(json);
+});
+
+it.each([',1.0,1.0,', '",1.0,1.0,', ',1.0,1.0,\\'])('asks about no number within the string %s', (inner) => {
+  const text = `{${JSON.stringify(inner)}:[${JSON.stringify(inner)},2.50]}`;
+  const isWanted = vi.fn(() => false);
+  withNumbersRead(JSON.parse(text), text, isWanted, String);
+  expect(isWanted.mock.calls).toEqual([['2.50']]);
 });
