@@ -16,7 +16,8 @@ interface Scene {
   readonly device: Device;
 }
 
-const rounds = Array.from({ length: scaled(6) }, (_, round) => round);
+/** A round has one set of rules and scopes, which may leave the device little. So a share needs at least two. */
+const rounds = Array.from({ length: Math.max(2, scaled(6)) }, (_, round) => round);
 
 interface Series {
   /** The device itself must answer more than this share of the operations of all rounds. */
@@ -83,9 +84,10 @@ describe('answers a mutation as the server does, and shows what the server then 
     for (let count = 0; count < 20; count++) {
       const mutation = world.mutation();
       const { _id = 'none' } = Object(mutation.variables.task);
-      const stored = await site.send(operation(`{ task(id: "${_id}") { _id } }`), operator);
+      // The typed API hides a document that lacks a required field, but an upsert still merges into it.
+      const stored = await site.send(operation(`{ document(collection: "tasks", id: "${_id}") { value } }`), operator);
       // The device takes such a document for new.
-      if (mutation.text.includes('upsert') && stored.data?.task && !device.has('tasks', _id)) continue;
+      if (mutation.text.includes('upsert') && stored.data?.document && !device.has('tasks', _id)) continue;
 
       const trial = device.mutate(mutation);
       const sent = await site.send({ ...mutation, matched: trial.matched });
