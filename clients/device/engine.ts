@@ -13,6 +13,8 @@
  */
 import type { DocumentNode, FormattedExecutionResult, GraphQLError } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
+import { memberAt } from '../../definitions/required.ts';
+import { serverFieldsOf } from '../../definitions/server-fields.ts';
 import { fieldAt } from '../../definitions/values.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
@@ -33,6 +35,7 @@ import type {
   LocalEngine,
   LocalRequest,
   QueuedOperation,
+  RowUpdate,
   StepRunner,
   Trial,
 } from './engine-types.ts';
@@ -209,6 +212,16 @@ export class Engine implements LocalEngine {
         steps = Number.POSITIVE_INFINITY;
       }
     }
+  }
+
+  /** The times in a row's fields that the server sets to `now`, in milliseconds since 1970. */
+  stampsOf([collection, , row]: RowUpdate): readonly number[] {
+    const definition = this.#ground.api.definitions.get(collection);
+    if (!definition || !row) return [];
+    return serverFieldsOf(definition).flatMap(({ source, path }) => {
+      const stamp = source.kind === 'now' && memberAt(row.value, path);
+      return typeof stamp === 'string' ? [Date.parse(stamp)] : [];
+    });
   }
 
   hasConfirmed({ collection, id }: IdRead): boolean {

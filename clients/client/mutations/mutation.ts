@@ -188,7 +188,7 @@ export class Mutation {
     if (request.fileVariables.length > 0 && !(await this.#storeFiles())) return { kind: 'notStored', isFull: false };
     const files = await (await later.filesFor(request.body))?.operations.recordsFor(request.body);
     const moment = queue.outbox.moment();
-    const unnumbered = { ...request, seed, files, writtenAt: moment.date };
+    const unnumbered = { ...request, seed, files, writtenAt: shown.timeOf(moment) };
     let trial = shown.engine?.attempt(unnumbered);
     if (trial?.lacksNumbers) trial = (await this.#attemptWithNumbers(unnumbered)) ?? trial;
     const operation = { ...unnumbered, numbers: trial?.numbers };

@@ -2,6 +2,7 @@
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import { deviceFileLimits } from '../../../common/limits/devices.ts';
 import type { MaybePromise, Steps } from '../../../replica/environment/turns.ts';
+import type { EditMoment } from '../../connection/moments.ts';
 import { temporaryErrors } from '../../connection/request-error.ts';
 import type { Engine } from '../../device/engine.ts';
 import type { LocalAnswer, LocalRequest, QueuedOperation, RowUpdate, Uncovered } from '../../device/engine-types.ts';
@@ -52,7 +53,7 @@ function operationOf(write: OperationWrite, times: ProvisionalTimes): QueuedOper
     document: documentOf(query),
     operationName,
     variables,
-    writtenAt: times.next(Math.floor(causality?.writtenAt ?? write.made.last)),
+    writtenAt: times.next(Math.floor(causality?.writtenAt ?? write.made.last), causality?.moment),
     basedOn: causality?.basedOn,
     files: write.files,
     ...extensions.device,
@@ -136,6 +137,8 @@ export class ShownState {
     const isNew = manifest !== this.#manifest || this.#isOutdated;
     const needsEngine = manifest && (isNew || this.#isLarge(rows, scopes));
     const next = needsEngine ? yield* this.#engineFor(copy, manifest) : undefined;
+    const engine = next ?? this.engine;
+    if (engine) yield* this.#times.noteStamps(changed, engine);
 
     const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one === this.scopes[at]);
     this.#manifest = manifest;
@@ -156,6 +159,11 @@ export class ShownState {
     // The engines of one manifest share their plans, so the new one gets a copy.
     this.#manifest = known && { ...known, manifest: { ...known.manifest } };
     this.#isOutdated = true;
+  }
+
+  /** The time with which a mutation of this moment will be shown. Its first run takes it too, so that both agree. */
+  timeOf(moment: EditMoment): number {
+    return this.#times.peek(moment.date, moment);
   }
 
   add(write: OutboxWrite): void {

@@ -52,7 +52,7 @@ async function open(options = {}) {
   const token = await tokenOf({ sub: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
   device.line.delay(100);
-  return { device, client: device.openTab({ autoSync: true, ...options }).client };
+  return { site, device, client: device.openTab({ autoSync: true, ...options }).client };
 }
 
 it("has the author of a user's first post offline", async () => {
@@ -80,9 +80,11 @@ it('has the author whom a shared mutation names offline', async () => {
   expect((await client.execute(feed)).data).toEqual({ notes: { nodes: [{ author: { name: 'Ann' } }] } });
 });
 
-it.each([0, -3_600_000])(
-  'V4: keeps new rows in order while they are confirmed, with a clock off by %i',
-  async (off) => {
+const offsets = [0, -1_500, -3_600_000, 3_600_000];
+
+it.each((['server', 'device'] as const).flatMap((waitFor) => offsets.map((off) => ({ waitFor, off }))))(
+  'keeps new rows in order while they are confirmed, with a clock off by $off and waitFor $waitFor',
+  async ({ waitFor, off }) => {
     const { device, client } = await open();
     const orders: string[] = [];
     device.clock.jump(off);
@@ -93,7 +95,7 @@ it.each([0, -3_600_000])(
     await settled();
 
     for (const text of 'abcdef') {
-      await client.execute(post, { text }, { waitFor: 'device' });
+      await client.execute(post, { text }, { waitFor });
       await pass(80);
     }
     await settled();
@@ -102,3 +104,18 @@ it.each([0, -3_600_000])(
     expect(orders.filter((order) => !'abcdef'.startsWith(order))).toEqual([]);
   },
 );
+
+it("dates an offline row by the site's clock, although the admin has given another row a future time", async () => {
+  const { site, device, client } = await open();
+  const feed = '{ posts(orderBy: { createdAt: ASC }) { nodes { text } } }';
+  device.clock.jump(-3_600_000);
+  await upsert(site.at(0), 'posts', { text: 'past' });
+  await upsert(site.at(0), 'posts', { text: 'future', createdAt: '2999-01-01T00:00:00.000Z' });
+  await client.preload(feed);
+  device.goOffline();
+
+  await client.execute(post, { text: 'own' });
+
+  const nodes = [{ text: 'past' }, { text: 'own' }, { text: 'future' }];
+  expect((await client.execute(feed)).data).toEqual({ posts: { nodes } });
+});
