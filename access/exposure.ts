@@ -1,6 +1,7 @@
 /** What a deploy shows to whom, as JSON. `tideline check` compares the exposures of two deploys. */
 import type { Definitions } from '../definitions/definitions.ts';
 import { readsDefaults } from '../definitions/implied-defaults.ts';
+import { leavesOutIncomplete } from '../definitions/non-null.ts';
 import type { Ruled } from '../definitions/rule-reach.ts';
 import { noRules } from '../definitions/rules.ts';
 import type { SinkDefinition } from '../definitions/sinks.ts';
@@ -34,6 +35,8 @@ export type Exposure = {
   readonly historyDays: number;
   /** Whether a document that lacks a required field reads its default, also in rules. */
   readonly readsDefaults: boolean;
+  /** Whether typed reads and the app's own code miss incomplete documents. Release 0.4.0 does not tell. */
+  readonly leavesOutIncomplete?: boolean;
   /** The guarded fields that the site remembers. */
   readonly recorded: readonly { readonly collection: string; readonly field: string; readonly isRetired: boolean }[];
 };
@@ -46,6 +49,7 @@ export const exposureOf = (definitions: Definitions, recorded: readonly GuardedF
   sinks: (definitions.sinks ?? []).map(exposedSink),
   historyDays: definitions.history?.days ?? 0,
   readsDefaults: readsDefaults(definitions),
+  leavesOutIncomplete: leavesOutIncomplete(definitions),
   recorded: recorded.map(({ collection, path }) => ({
     collection,
     field: formatKeypath(path),

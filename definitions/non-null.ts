@@ -9,7 +9,7 @@ import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value } from '../replica/values/value.ts';
-import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
+import type { CollectionDefinition, DefinedCollections, FieldDefinition } from './definitions.ts';
 import { readStored } from './kinds.ts';
 import { definedValueAt, namesRead, unitedValue } from './stray-values.ts';
 import { fieldBelow, rootOf } from './values.ts';
@@ -19,6 +19,10 @@ export const isNonNull = (field: FieldDefinition): boolean =>
   field.required === true &&
   field.kind !== 'attachment' &&
   !('serverValue' in field && field.serverValue?.source.kind === 'sequence');
+
+/** Whether `api.nonNull` is in effect. Without collections, no document is incomplete. */
+export const leavesOutIncomplete = ({ collections }: DefinedCollections): boolean =>
+  collections.some(({ nonNull }) => nonNull);
 
 const someWithin = (field: FieldDefinition, holds: (field: FieldDefinition) => boolean): boolean =>
   holds(field) || (field.kind === 'map' && Object.values(field.fields).some((member) => someWithin(member, holds)));

@@ -158,8 +158,11 @@ export interface Replica {
   readonly counters: ReplicaCounters;
   /** The indexes of a collection, whole or not. @throws {StoreUnavailableError} before it is ready */
   indexStatuses(collection: string): readonly IndexStatus[];
-  /** The `releasedMarks` of the indexes that its table had when it was opened. @throws {StoreUnavailableError} */
-  readonly storedIndexMarks: ReadonlySet<string>;
+  /**
+   * The earlier releases, such as `0.3.0`, whose indexes over defaults its table had when it was opened.
+   * @throws {StoreUnavailableError}
+   */
+  readonly releasesWithDefaults: ReadonlySet<string>;
   /** Called at most once a second, and when a peer comes or goes or the connection changes. */
   watchStatus(changed: () => void): Disposable;
   /** Resolves when the replica is ready (has caught up), or is closed before that. */

@@ -1,4 +1,4 @@
-/** Foresees a start that stops because defaults would open documents which the running server keeps closed. */
+/** Foresees a start that stops because `api.nonNull` could open documents which the running server keeps closed. */
 import * as z from 'zod';
 import type { Exposure } from '../../access/exposure.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
@@ -7,10 +7,11 @@ import { memberAt } from '../../definitions/required.ts';
 import { objectWithImplied } from '../../replica/crdt/implied.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { equalValues, type ValueObject } from '../../replica/values/value.ts';
+import { type ReadCollection, readByOwnCode } from '../../server/upgrades/defaults/own-code.ts';
 import { questionAbout, type Tally, talliesByCollection } from '../../server/upgrades/defaults/question.ts';
 import { leavesQuestionOpen, testedFields } from '../../server/upgrades/defaults/tested-fields.ts';
 import type { Server } from '../client/server.ts';
-import { documentsIn } from './stored-findings.ts';
+import { documentsIn, leftOutTestOf } from './stored-findings.ts';
 
 /** Undefined if the start will ask nothing about documents or their history. */
 export async function startQuestion(
@@ -19,8 +20,8 @@ export async function startQuestion(
   definitions: Definitions,
   stopped: AbortSignal,
 ): Promise<readonly string[] | undefined> {
-  if (deployed.readsDefaults || !leavesQuestionOpen(definitions)) return undefined;
-  const byCollection = talliesByCollection(testedFields(definitions));
+  if (deployed.readsDefaults) return undefined;
+  const byCollection = talliesByCollection(leavesQuestionOpen(definitions) ? testedFields(definitions) : []);
   for (const [collection, tallies] of byCollection) {
     for await (const document of documentsIn(server, collection, stopped))
       for (const tally of tallies) if (readsDefault(document, tally)) tally.documents += 1;
@@ -29,10 +30,21 @@ export async function startQuestion(
     for await (const sides of versionsIn(server, collection))
       for (const tally of inVersions) if (sides.some((side) => readsDefault(side, tally))) tally.versions += 1;
   }
-  return questionAbout([...byCollection.values()].flat(), definitions);
+  const changed = new Map<string, number>();
+  for (const read of deployed.leavesOutIncomplete ? [] : readByOwnCode(definitions))
+    changed.set(read.definition.name, await countChanged(server, read, stopped));
+  return questionAbout([...byCollection.values()].flat(), changed, definitions);
 }
 
-function readsDefault(stored: ValueObject, { definition, path }: Tally): boolean {
+async function countChanged(server: Server, { definition, defaulted }: ReadCollection, stopped: AbortSignal) {
+  const isLeftOut = leftOutTestOf(definition);
+  let count = 0;
+  for await (const stored of documentsIn(server, definition.name, stopped))
+    if (isLeftOut(stored) || defaulted.some((path) => readsDefault(stored, { definition, path }))) count += 1;
+  return count;
+}
+
+function readsDefault(stored: ValueObject, { definition, path }: Pick<Tally, 'definition' | 'path'>): boolean {
   const read = objectWithImplied(stored, impliedFieldsOf(definition));
   return !equalValues(memberAt(stored, path), memberAt(read, path));
 }

@@ -139,6 +139,15 @@ const questionsAbout = (definition: CollectionDefinition): readonly Question[] =
   ...(definition.strict ? [hasUndefinedFields(definition)] : []),
 ];
 
+/** @returns a test of whether typed reads leave out a stored document */
+export function leftOutTestOf(definition: CollectionDefinition): (stored: ValueObject) => boolean {
+  const questions = questionsAbout(definition).filter(({ isLeftOut }) => isLeftOut);
+  return (stored) => {
+    const document = objectWithImplied(stored, impliedFieldsOf(definition));
+    return questions.some(({ holds }) => holds(document));
+  };
+}
+
 function lacksRequired(definition: CollectionDefinition, path: Path): Question {
   const isLeftOut = isNonNullAt(definition, path);
   // A missing set reads as empty.

@@ -77,7 +77,7 @@ export async function restore(
       await openEmbedded(folder, contents, async (replica) => {
         if (isDetached) await pauseSinks(replica, configuration);
         // The copy is opened without definitions, so it loses the indexes which prove that the site read defaults.
-        if (hasReadDefaults(replica)) await record(replica, true);
+        if (hasReadDefaults(replica)) await record(replica, { areRead: true, isNonNull: true });
         await carry(replica, erasures.erased);
       });
     const { blobs, close } = await openParts(async (closers) => ({

@@ -127,8 +127,8 @@ class RunningReplica implements Replica {
     return prefix.documents.indexes.statusesOf(collection, durable.count(collection));
   }
 
-  get storedIndexMarks(): ReadonlySet<string> {
-    return this.#check().state.prefix.documents.indexes.storedMarks;
+  get releasesWithDefaults(): ReadonlySet<string> {
+    return this.#check().state.prefix.documents.indexes.releasesWithDefaults;
   }
 
   watchStatus(changed: () => void): Disposable {

@@ -52,7 +52,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get hub() {
       return missing();
     },
-    get storedIndexMarks() {
+    get releasesWithDefaults() {
       return missing();
     },
     get otherSites() {

@@ -52,8 +52,8 @@ export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
   readonly histories: FieldHistories;
-  /** @see Replica.storedIndexMarks */
-  readonly storedMarks = new Set<string>();
+  /** @see Replica.releasesWithDefaults */
+  readonly releasesWithDefaults = new Set<string>();
   readonly #implied: ImpliedValues;
   readonly #shapes = new Map<string, readonly IndexShape[]>([
     [everything, [attachmentsShape]],
@@ -83,8 +83,8 @@ export class PrefixIndexes {
     this.touches = new TouchIndexes(this.store);
     this.histories = new FieldHistories(this.store);
     const shapeOf = ({ collection, path }: IndexedPath) => {
-      const mark = releasedMarkIn(path);
-      if (mark !== undefined) this.storedMarks.add(mark);
+      const marked = releasedMarkIn(path);
+      if (marked) this.releasesWithDefaults.add(marked.release);
       return collection !== everything && path.length === 0
         ? touchShape
         : (historyShape(path) ?? this.#shapeStoredAs(collection, path));
@@ -313,7 +313,7 @@ export class PrefixIndexes {
 
   #shapeStoredAs(collection: string, path: Path): IndexShape | undefined {
     const implied = this.#implied.fieldsOf(collection);
-    const mark = releasedMarkIn(path);
+    const mark = releasedMarkIn(path)?.mark;
     return this.shapesOf(collection).find((shape) => textOfName(storedName(shape, implied, mark)) === textOfName(path));
   }
 

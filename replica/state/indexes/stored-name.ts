@@ -13,11 +13,13 @@ import type { Path } from '../../values/keypath.ts';
  * The marks in the names that earlier releases stored. Their indexes stay valid, and tell the server's start that these
  * releases read defaults here. So no new index may get one of them.
  */
-export const releasedMarks = { '0.3.0': '\u0000implied', '0.4.0': '\u0000defaults' } as const;
+const releasedMarks = { '0.3.0': '\u0000implied', '0.4.0': '\u0000defaults' } as const;
 const ownMark = '\u0000read';
 
-export const releasedMarkIn = (name: Path): string | undefined =>
-  Object.values(releasedMarks).find((mark) => mark === name.at(-2));
+export function releasedMarkIn(name: Path): { readonly release: string; readonly mark: string } | undefined {
+  const found = Object.entries(releasedMarks).find(([, mark]) => mark === name.at(-2));
+  return found && { release: found[0], mark: found[1] };
+}
 
 /** Up to release 0.4.0, the key of a counter was a sum of floats. A write could not find such an entry to delete it. */
 const decimalMark = '\u0000decimal counts';

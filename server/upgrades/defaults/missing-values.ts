@@ -1,4 +1,4 @@
-/** Counts the stored documents, versions and events in which the default of a tested field stands in for a value. */
+/** Counts the stored documents, versions and events that lack a value on which access may depend. */
 import { StoreUnavailableError } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { sinkLimits } from '../../../common/limits/sinks.ts';
@@ -12,7 +12,9 @@ import type { StoredDocument } from '../../../replica/query/stored-document.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { equalValues } from '../../../replica/values/value.ts';
+import { isComplete } from '../../../resolvers/complete.ts';
 import { recordPages } from '../../../uploads/records/record-pages.ts';
+import type { ReadCollection } from './own-code.ts';
 import { type Tally, talliesByCollection } from './question.ts';
 import type { TestedField } from './tested-fields.ts';
 
@@ -27,7 +29,9 @@ export interface Counting {
 export async function countMissing(fields: readonly TestedField[], counting: Counting): Promise<readonly Tally[]> {
   const byCollection = talliesByCollection(fields);
   for (const [collection, tallies] of byCollection) {
-    await countInDocuments(collection, tallies, counting);
+    await visitDocuments(collection, counting, (document) => {
+      for (const tally of tallies) if (readsDefault(document, tally.path)) tally.documents += 1;
+    });
     const inVersions = tallies.filter(({ isTestedInVersions }) => isTestedInVersions);
     if (inVersions.length > 0) await countInVersions(collection, inVersions, counting);
   }
@@ -39,13 +43,33 @@ export async function countMissing(fields: readonly TestedField[], counting: Cou
   return all;
 }
 
-async function countInDocuments(collection: string, tallies: readonly Tally[], { replica, pause }: Counting) {
+/** @returns by collection, how many documents are incomplete or read a default */
+export async function countChanged(
+  collections: readonly ReadCollection[],
+  counting: Counting,
+): Promise<ReadonlyMap<string, number>> {
+  const changed = new Map<string, number>();
+  for (const { definition, defaulted } of collections) {
+    let count = 0;
+    await visitDocuments(definition.name, counting, (document) => {
+      if (!isComplete({ definition, document }) || defaulted.some((path) => readsDefault(document, path))) count += 1;
+    });
+    changed.set(definition.name, count);
+  }
+  return changed;
+}
+
+async function visitDocuments(
+  collection: string,
+  { replica, pause }: Counting,
+  visit: (document: StoredDocument) => void,
+) {
   // Without the index on `_id`, which comes first, each page would read the whole collection.
   while (replica.indexStatuses(collection)[0]?.entries === undefined) await pause(logLimits.heartbeatMilliseconds);
   for await (const { ids, view } of recordPages(replica, collection)) {
     for (const id of ids) {
       const document = view.get(collection, id);
-      for (const tally of tallies) if (readsDefault(document, tally.path)) tally.documents += 1;
+      if (document) visit(document);
     }
     await pause(0);
   }

@@ -31,10 +31,9 @@ function linesAbout({ definition, path, documents, versions, events }: Tally): r
   return places.length === 0 ? [] : [`  ${name} has no value in ${places.join(' and ')}`];
 }
 
-/** Undefined if no value is missing. */
-export function questionAbout(tallies: readonly Tally[], { api }: Definitions): readonly string[] | undefined {
+function questionAboutRules(tallies: readonly Tally[], { api }: Definitions): readonly string[] {
   const cases = tallies.flatMap(linesAbout);
-  if (cases.length === 0) return undefined;
+  if (cases.length === 0) return [];
   const asNullable = '  api: { nonNull: false }       keeps them closed, and makes all fields nullable';
   return [
     "This start could widen access. A rule or a spoke's scope tests these fields, and their defaults would stand in for missing values:",
@@ -44,4 +43,31 @@ export function questionAbout(tallies: readonly Tally[], { api }: Definitions): 
     ...(api.stated.nonNull ? [] : [asNullable]),
     '  api: { readDefaults: true }   lets the defaults count, also in rules',
   ];
+}
+
+function questionAboutOwnCode(changed: ReadonlyMap<string, number>): readonly string[] {
+  const cases = [...changed].flatMap(([name, count]) =>
+    counted(count, 'such document').map((documents) => `  ${name} has ${documents}`),
+  );
+  if (cases.length === 0) return [];
+  return [
+    'This start could widen access. The app\'s own code could miss documents that lack a required value, or read a default there, so that a check such as "is there a ban?" could pass:',
+    ...cases,
+    'Decide in the options of defineCollections, and start again:',
+    '  api: { nonNull: false }  shows these documents as they are stored, and makes all fields nullable',
+    '  api: { nonNull: true }   accepts that, once you have completed them or reviewed the code',
+  ];
+}
+
+/**
+ * Undefined if no value is missing.
+ * @param changed by collection, how many documents the app's own code would read in another way
+ */
+export function questionAbout(
+  tallies: readonly Tally[],
+  changed: ReadonlyMap<string, number>,
+  definitions: Definitions,
+): readonly string[] | undefined {
+  const lines = [...questionAboutRules(tallies, definitions), ...questionAboutOwnCode(changed)];
+  return lines.length === 0 ? undefined : lines;
 }

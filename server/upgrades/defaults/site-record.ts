@@ -1,7 +1,6 @@
 /** How a site knows that its rules judge documents with their defaults, so that these open nothing that is closed. */
 import { valueAt } from '../../../replica/crdt/document.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { releasedMarks } from '../../../replica/state/indexes/stored-name.ts';
 import { writeEach } from '../../deciders/records.ts';
 
 const collection = '__defaults';
@@ -14,7 +13,7 @@ const id = 'site';
 function recordAt({ watches }: Replica) {
   const state = watches.reader.get(collection, id)?.state;
   const holds = (key: string) => state !== undefined && valueAt(state, [key]) === true;
-  return { areRead: holds('areRead'), isCurrent: holds('isCurrent') };
+  return { areRead: holds('areRead'), isNonNull: holds('isNonNull'), isCurrent: holds('isCurrent') };
 }
 
 /**
@@ -25,15 +24,23 @@ function recordAt({ watches }: Replica) {
 export function hasReadDefaults(replica: Replica, statesNonNull = false): boolean {
   const { areRead, isCurrent } = recordAt(replica);
   if (isCurrent) return areRead;
-  const marks = replica.storedIndexMarks;
+  const releases = replica.releasesWithDefaults;
   // A start that 0.4.0 stopped has built its indexes too, so they count only beside its record.
-  return marks.has(releasedMarks['0.3.0']) || (areRead && (statesNonNull || marks.has(releasedMarks['0.4.0'])));
+  return releases.has('0.3.0') || (areRead && (statesNonNull || releases.has('0.4.0')));
 }
 
-export async function record(replica: Replica, areRead: boolean): Promise<void> {
+/** Whether the site's last server is known to have had `api.nonNull`, without which it reads no defaults. */
+export const hasBeenNonNull = (replica: Replica): boolean => recordAt(replica).isNonNull || hasReadDefaults(replica);
+
+interface Reading {
+  readonly areRead: boolean;
+  readonly isNonNull: boolean;
+}
+
+export async function record(replica: Replica, { areRead, isNonNull }: Reading): Promise<void> {
   const recorded = recordAt(replica);
-  if (recorded.areRead === areRead && (recorded.isCurrent || !areRead)) return;
-  await writeEach(replica, [{ areRead, isCurrent: true }], (writer, fields) =>
+  if (recorded.areRead === areRead && recorded.isNonNull === isNonNull && (recorded.isCurrent || !areRead)) return;
+  await writeEach(replica, [{ areRead, isNonNull, isCurrent: true }], (writer, fields) =>
     writer.upsert(collection, id, fields, 'MERGE', () => false),
   );
 }

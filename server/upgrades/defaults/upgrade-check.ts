@@ -1,19 +1,22 @@
 /**
  * Where no default stands in for a missing value, a rule that tests the field keeps such a document closed. That holds
  * up to 0.2.0, and with `api.nonNull` off, as it was by default up to 0.4.0. A server serves such a site only once it
- * knows that the defaults open no document, or once the definitions have decided.
+ * knows that the defaults open no document, or once the definitions have decided. The same goes for the documents
+ * that `api.nonNull` hides from the app's own code.
  */
 import { ConfigurationError, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Definitions } from '../../../definitions/definitions.ts';
 import { readsDefaults } from '../../../definitions/implied-defaults.ts';
+import { leavesOutIncomplete } from '../../../definitions/non-null.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
 import type { Store } from '../../../replica/store/store.ts';
 import { wait } from '../../jobs/waiting.ts';
-import { countMissing } from './missing-values.ts';
+import { countChanged, countMissing } from './missing-values.ts';
+import { readByOwnCode } from './own-code.ts';
 import { questionAbout } from './question.ts';
-import { hasReadDefaults, record } from './site-record.ts';
+import { hasBeenNonNull, hasReadDefaults, record } from './site-record.ts';
 import { leavesQuestionOpen, testedFields } from './tested-fields.ts';
 
 export interface UpgradeCheckOptions {
@@ -49,14 +52,16 @@ export class UpgradeCheck implements Disposable {
     const { definitions, store, logger } = this.#options;
     const { replica } = store;
     const isSettled = () => hasReadDefaults(replica, definitions.api.stated.nonNull);
-    const fields = leavesQuestionOpen(definitions) && !isSettled() ? testedFields(definitions) : [];
-    if (fields.length === 0) return;
+    const fields = () => (leavesQuestionOpen(definitions) && !isSettled() ? testedFields(definitions) : []);
+    const collections = () => (hasBeenNonNull(replica) ? [] : readByOwnCode(definitions));
+    if (fields().length === 0 && collections().length === 0) return;
     this.#problem = problems.checking;
     logger.info({}, `${problems.checking}, and is not ready before`);
     await this.#catchUp();
     const pause = (milliseconds: number) => this.#pause(milliseconds);
-    const tallies = isSettled() ? [] : await countMissing(fields, { replica, sinks: definitions.sinks ?? [], pause });
-    const question = questionAbout(tallies, definitions);
+    const counting = { replica, sinks: definitions.sinks ?? [], pause };
+    const tallies = await countMissing(fields(), counting);
+    const question = questionAbout(tallies, await countChanged(collections(), counting), definitions);
     this.#problem = question && problems.stopped;
     if (question) throw new ConfigurationError(question);
   }
@@ -64,7 +69,8 @@ export class UpgradeCheck implements Disposable {
   /** Call it after `run`, so that no later start checks again. Never rejects. */
   async remember(): Promise<void> {
     const { definitions, store, logger } = this.#options;
-    await record(store.replica, readsDefaults(definitions)).catch((err: unknown) => {
+    const reading = { areRead: readsDefaults(definitions), isNonNull: leavesOutIncomplete(definitions) };
+    await record(store.replica, reading).catch((err: unknown) => {
       if (this.#closing.signal.aborted) return;
       logger.warn({ err }, 'the site could not record whether it reads defaults; the next start tries again');
     });
