@@ -18,6 +18,7 @@ import { surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts'
 /** Each of these has its step in upgrades.md. */
 const removed = [
   /\.\/client\/lazy /,
+  / ifRemoved updateMany$/,
   // The members of tideline/replica, which is unstable.
   /^\.\/replica /,
 ];

@@ -10,6 +10,7 @@ import { logLimits } from '../../../common/limits/log.ts';
 import { batch, shared, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { encodeEntry, makeEntry, markAtStart } from '../../../replica/log/entry.ts';
+import { baseFormat } from '../../../replica/log/formats.ts';
 import type { Log, OfferedTransaction } from '../../../replica/log/log.ts';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import { freePort } from '../../servers/free-port.ts';
@@ -171,6 +172,8 @@ describe('a server that refuses writes', () => {
     expect(await refused(log.head())).toBe(true);
     await server.client.set('{test}:log', 'mine');
     expect(await refused(append(log, transaction('a.x', 1)))).toBe(true);
+    // The stream does not tell the repaired head its format, so a replica raises that again.
+    await log.raiseFormat('log', baseFormat);
     expect(await append(log, transaction('a.x', 1))).toHaveLength(1);
   });
 
