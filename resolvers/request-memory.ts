@@ -9,8 +9,10 @@ import { heapBytes } from '../common/heap.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import { operationLimits } from '../common/limits/operations.ts';
 import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
+import type { Hold } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Value } from '../replica/values/value.ts';
+import { pageRoom } from './page-room.ts';
 
 const mostResultBytes = Math.min(
   operationLimits.operationMemoryBytes,
@@ -42,6 +44,7 @@ export class RequestMemory {
   #grantedBytes = 0;
   /** Set once the result has no more room. */
   #stop: GraphQLError | undefined;
+  #pages: Hold | undefined;
 
   /** Why the whole operation has failed; undefined while its result has room. */
   get refusal(): Error | undefined {
@@ -83,7 +86,7 @@ export class RequestMemory {
   /** Runs a refused and released execution again, with the right of way. */
   again<Result>(execute: () => Result | Promise<Result>): Promise<Result> {
     const executed = repeated.ended.then(() => {
-      [this.#bytes, this.#behindSets, this.#stop] = [0, 0, undefined];
+      [this.#bytes, this.#behindSets, this.#stop, this.#pages] = [0, 0, undefined, undefined];
       repeated.running = this;
       return execute();
     });
@@ -135,6 +138,19 @@ export class RequestMemory {
     const tally = new Tally();
     tally.addValue(value);
     this.retain(tally.memoryBytes, document);
+  }
+
+  /** The pages of a result share their room, as aliases and nested lists hold many at once. */
+  roomForPage(): Hold {
+    this.#pages ??= pageRoom((error) => this.#refuse(error));
+    return this.#pages;
+  }
+
+  /** Each `find` has its own room, as a resolver may go through a collection and let each page go. */
+  roomForFind(): Hold {
+    return pageRoom((error) => {
+      throw error;
+    });
   }
 
   /** Counts a write before it is made. @throws {PayloadTooLargeError} @throws {ServerBusyError} */

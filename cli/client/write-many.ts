@@ -1,8 +1,9 @@
 /** Updates or removes all matches of a filter on a running server. Each batch is one transaction, safe to resend. */
 
 import { isRecord } from '../../common/is-record.ts';
+import { fittingPage } from './fitting-page.ts';
 import type { Document } from './reading.ts';
-import { notUnderstood, pageOf, type Server } from './server.ts';
+import { notUnderstood, type Server } from './server.ts';
 
 export interface ManyWrites {
   readonly server: Server;
@@ -79,7 +80,11 @@ export async function writeBatches(
 ): Promise<void> {
   const { server, collection, where, batchDocuments: first, stopped, onProgress } = work;
   while (!progress.isFinished && !stopped.aborted) {
-    const page = pageOf(await server.ask(pageQuery, { collection, where, first, after: progress.after }));
+    const page = await fittingPage(
+      (cut) => server.ask(pageQuery, { collection, where, ...cut }),
+      first,
+      progress.after,
+    );
     const ids = page.nodes.map(({ _id }) => _id);
     if (ids.length > 0) progress.written += await write(ids);
     progress.after = page.endCursor ?? progress.after;

@@ -5,7 +5,8 @@ import { commandLimits } from '../../common/limits/commands.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
 import { stringifyExactly } from '../client/exact-json.ts';
 import { type Field, hasSets, withSetsAsLists } from '../client/fields.ts';
-import { notUnderstood, pageOf, type Server } from '../client/server.ts';
+import { fittingPage, type PageReader } from '../client/fitting-page.ts';
+import { notUnderstood, type Server } from '../client/server.ts';
 
 export interface Exported {
   readonly documents: number;
@@ -36,9 +37,6 @@ export async function collectionsOf(server: Server): Promise<readonly string[]> 
   });
 }
 
-/** Asks for the `documents` of one page. */
-export type PageReader = (page: { first: number; after: string | undefined }) => Promise<Record<string, unknown>>;
-
 /**
  * Each page is read at one version, not older than that of the page before; each document is as it was when its page
  * was read.
@@ -67,20 +65,6 @@ export async function* exportPages(
     first = nextPageSize(page.nodes.length, text.length);
     after = page.hasNextPage ? page.endCursor : undefined;
   } while (after !== undefined);
-}
-
-/** A page of large documents may be too large for a result, but one document never is. */
-async function fittingPage(
-  read: PageReader,
-  first: number,
-  after: string | undefined,
-): Promise<ReturnType<typeof pageOf>> {
-  try {
-    return pageOf(await read({ first, after }));
-  } catch (error) {
-    if (first === 1 || !isRecord(error) || error.code !== 'PAYLOAD_TOO_LARGE') throw error;
-    return fittingPage(read, Math.ceil(first / 8), after);
-  }
 }
 
 /** @param isAsStored whether to leave out the defaults that stand in for missing values */

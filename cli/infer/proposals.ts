@@ -1,8 +1,9 @@
 /** Proposes the fields for a file, or for stored documents. The command and the console both use it. */
 import { formatKeypath } from '../../replica/values/keypath.ts';
 import type { Field } from '../client/fields.ts';
+import type { PageReader } from '../client/fitting-page.ts';
 import type { DocumentFile, Reading } from '../client/reading.ts';
-import { exportPages, type PageReader } from '../export/export-collection.ts';
+import { exportPages } from '../export/export-collection.ts';
 import { type Content, readDocuments } from '../import/read-documents.ts';
 import { type Proposal, type ProposedField, Survey, type Warn } from './survey.ts';
 

@@ -23,4 +23,6 @@ export const memoryLimits = {
   freeHeapBytes: 48 * mebibyte,
   /** What pages of indexes may take in memory, as a part of what documents may. */
   recentIndexShare: 0.25,
+  /** A search hands over its matches once they take so much, so that its caller can refuse them or let them go. */
+  batchBytes: 4 * mebibyte,
 } as const;

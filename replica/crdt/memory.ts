@@ -3,6 +3,7 @@
 import { memoryOf, memoryOfKey } from '../values/memory-costs.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../values/value.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
+import { storedState } from './implied.ts';
 import { MapNode } from './map-node.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 
@@ -28,6 +29,15 @@ export function sizeOfDocument({ root }: DocumentState): Size {
   const tally = new Tally();
   tally.addNode(root);
   return tally;
+}
+
+/**
+ * The size of a large document without a walk; 0 for a small one. A replica measures each document that it decodes for
+ * a reader to keep, as it offers it to its cache.
+ */
+export function knownBytesOf(state: DocumentState): number {
+  const { map } = storedState(state).root;
+  return (map && kept.get(map)?.memoryBytes) ?? 0;
 }
 
 export class Tally implements Size {

@@ -195,7 +195,7 @@ function* referenceFilter({ to }: ReferenceDefinition, conditions: TypedInput, p
   const { join } = place.sight;
   if (is !== undefined && join) filters.push(join(path, yield* sourceBehind(to, is, within(place, 'is'))));
   else if (is !== undefined) {
-    const values = (yield* matchesBehind(to, is, within(place, 'is'))).map(({ id }) => id);
+    const values = yield* matchesBehind(to, is, within(place, 'is'), ({ id }) => id);
     filters.push({ kind: 'in', path, values });
   }
   if (exists !== undefined) filters.push(comparison('exists', path, exists, `${argument}.exists`));
@@ -208,8 +208,8 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
   const read = fieldReader(path);
   const filters: Filter[] = [];
   for (const [kind, condition] of Object.entries(conditions)) {
-    const matches = yield* matchesBehind(collection, condition, within(place, kind));
-    const values = [...new Set(matches.flatMap((match) => idsIn(path, read(match))))];
+    const ids = yield* matchesBehind(collection, condition, within(place, kind), (match) => idsIn(path, read(match)));
+    const values = [...new Set(ids.flat())];
     const some: Filter = place.sight.join?.(['_id']) ?? { kind: 'in', path: ['_id'], values };
     filters.push(kind === 'none' ? { kind: 'not', filter: some } : some);
   }
@@ -234,14 +234,22 @@ function* sourceBehind(collection: string, condition: unknown, place: Place): St
   return { collection, filter: onlyComplete(definition, filter) };
 }
 
-/** The documents behind a reference for which a condition holds. An empty condition holds for all. */
-function* matchesBehind(collection: string, condition: unknown, place: Place): Steps<readonly StoredDocument[]> {
+/**
+ * The documents behind a reference for which a condition holds. An empty condition holds for all.
+ * @param keep gives what the caller needs of each: the whole documents might not fit into memory
+ */
+function* matchesBehind<Kept>(
+  collection: string,
+  condition: unknown,
+  place: Place,
+  keep: (match: StoredDocument) => Kept,
+): Steps<readonly Kept[]> {
   const { sight, argument } = place;
   const { filter } = yield* sourceBehind(collection, condition, place);
   sight.followed?.({ collection, filter });
-  const found: StoredDocument[] = [];
+  const found: Kept[] = [];
   for (const documents of sight.reader.matching(collection, filter)) {
-    found.push(...documents);
+    found.push(...documents.map(keep));
     if (found.length > queryLimits.pageSize) {
       const problem = `holds for more than ${queryLimits.pageSize} documents of ${collection}: add conditions`;
       throw new BadUserInputError(argument, problem);

@@ -43,7 +43,8 @@ function* pageOf(context: SharedContext, collection: string, query: ResolverQuer
   const request = yield* typedReads(definition).query(query, context);
   context.warnings?.query(request);
   const filter = onlyComplete(definition, request.filter);
-  return yield* context.reader.page({ ...request, filter, ...checkPage({ first: query.first, offset: query.offset }) });
+  const cut = checkPage({ first: query.first, offset: query.offset });
+  return yield* context.reader.page({ ...request, filter, ...cut, hold: context.memory.roomForFind?.() });
 }
 
 export function* findDocuments(

@@ -1,6 +1,8 @@
 /** Exports documents to a file, with the writers of `tideline export`. */
+
+import type { PageReader } from '../../../cli/client/fitting-page.ts';
 import { csvOf } from '../../../cli/export/csv-export.ts';
-import { exportPages, type PageReader } from '../../../cli/export/export-collection.ts';
+import { exportPages } from '../../../cli/export/export-collection.ts';
 import type { Api } from '../api/client.ts';
 import { operation } from '../api/operation.ts';
 import { chunksOf } from './chunks.ts';

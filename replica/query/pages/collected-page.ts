@@ -4,6 +4,7 @@
  */
 import { BadUserInputError } from '../../../common/errors.ts';
 import { indexLimits } from '../../../common/limits/indexes.ts';
+import { knownBytesOf } from '../../crdt/memory.ts';
 import { done, mapped, type Steps } from '../../environment/turns.ts';
 import { compileMasks, type Mask } from '../filters/filter.ts';
 import { compileKeys, compileRankedOrder, type OrderField, type Ranked } from '../filters/order.ts';
@@ -21,7 +22,7 @@ import type { Page, PageCut } from './page-request.ts';
 export function* collectedPage(
   planner: Planner,
   order: readonly OrderField[],
-  { first, last, after, before, offset }: PageCut,
+  { first, last, after, before, offset, hold }: PageCut,
   masks: readonly Mask[] = [],
 ): Steps<Page> {
   const compareToCursor = compileCursorOrder(order);
@@ -54,7 +55,11 @@ export function* collectedPage(
   if (isFromEnd) cut.reverse();
   else if (last !== undefined) cut.splice(0, cut.length - last);
   const { reader, collection } = planner;
-  const read = ({ document: { id } }: Ranked) => whole.get(id) ?? reader.get(collection, id);
+  const read = ({ document: { id } }: Ranked) => {
+    const document = whole.get(id) ?? reader.get(collection, id);
+    if (document !== undefined) hold?.(document);
+    return document;
+  };
   const skipped = Math.min(between, offset);
   return {
     documents: (yield* mapped(cut, read, entriesAtOnce)).filter((document) => document !== undefined),
@@ -67,7 +72,7 @@ export function* collectedPage(
 
 /**
  * @param size of the page
- * @param whole gets the matches, if the page takes so many of them that a second reading would cost more
+ * @param whole gets the small matches, if the page takes so many of them that a second reading would cost more
  */
 function* rankedMatches(
   planner: Planner,
@@ -92,7 +97,8 @@ function* rankedMatches(
   const candidates = search === undefined ? planner.reader.count(planner.collection) : candidatesOf(search);
   const isWhole = candidates <= 2 * size;
   for (const matches of matchesBy(planner, search, isWhole ? undefined : paths)) {
-    if (isWhole) for (const document of matches) whole.set(document.id, document);
+    if (isWhole)
+      for (const document of matches) if (knownBytesOf(document.state) === 0) whole.set(document.id, document);
     yield matches.map((document) => ({ document: { id: document.id }, keys: keysOf(shown(document)) }));
   }
 }

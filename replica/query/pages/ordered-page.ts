@@ -13,7 +13,7 @@ type Places = readonly [from: number, to: number];
 
 export function* orderedPage(plan: OrderedPlan, order: readonly OrderField[], cut: PageCut): Steps<Page> {
   const { planner, entries, isExact } = plan;
-  const { first, last, offset } = cut;
+  const { first, last, offset, hold } = cut;
   const matches = new OrderedMatches(plan, order, cut);
   const [start, end] = placesBetween(plan, order, cut);
   const isFromEnd = first === undefined && last !== undefined;
@@ -22,7 +22,11 @@ export function* orderedPage(plan: OrderedPlan, order: readonly OrderField[], cu
   // more match is read.
   const begin = isExact ? Math.min(end, start + offset) : start;
   const places: Places = isFromEnd ? [end, begin] : [begin, end];
-  const found = yield* isExact ? matches.read(places, size) : matches.read(places, size + 1, offset);
+  const keep = (document: StoredDocument, place: number) => {
+    if (place < size) hold?.(document);
+    return document;
+  };
+  const found = yield* isExact ? matches.read(places, size, keep) : matches.read(places, size + 1, keep, offset);
   if (found === undefined) return yield* collectedPage(planner, order, cut);
   planner.note(plan.ranges, order);
   const hasMore = isExact ? end - begin > size : found.length > size;
@@ -69,13 +73,19 @@ class OrderedMatches {
 
   /**
    * Reads up to `wanted` matches. Returns undefined if the plan's longest walk ends first, so that sorting is cheaper.
+   * @param keep gives what the result has of a match
    */
-  *read([from, to]: Places, wanted: number, skipped = 0): Steps<StoredDocument[] | undefined> {
+  *read<Kept>(
+    [from, to]: Places,
+    wanted: number,
+    keep: (document: StoredDocument, place: number) => Kept,
+    skipped = 0,
+  ): Steps<Kept[] | undefined> {
     const { longestWalk } = this.#plan;
     const end = from < to ? Math.min(to, from + longestWalk) : Math.max(to, from - longestWalk);
-    const found: StoredDocument[] = [];
+    const found: Kept[] = [];
     for (const matches of inOrder(this.#plan, [from, end], wanted, skipped)) {
-      for (const document of matches) found.push(document);
+      for (const document of matches) found.push(keep(document, found.length));
       if (found.length < wanted) yield;
     }
     return end === to || found.length === wanted ? found : undefined;
@@ -87,9 +97,10 @@ class OrderedMatches {
    */
   *areAtLeast(count: number, [from, to]: Places, question: 'hasNextPage' | 'hasPreviousPage'): Steps<boolean> {
     if (this.#plan.isExact) return Math.abs(to - from) >= count;
-    const found = yield* this.read([from, to], count);
+    const found = yield* this.read([from, to], count, ({ id }) => id);
     if (found !== undefined) return found.length === count;
-    return yield* answer(collectedPage(this.#plan.planner, this.#order, this.#cut), question);
+    // These documents have been counted for the page itself.
+    return yield* answer(collectedPage(this.#plan.planner, this.#order, { ...this.#cut, hold: undefined }), question);
   }
 }
 

@@ -19,7 +19,11 @@ export interface PageRequest {
   readonly before?: string | undefined;
   /** How many matches are left out at the start, or after the cursor `after`. It cannot be combined with `last`. */
   readonly offset?: number | undefined;
+  readonly hold?: Hold | undefined;
 }
+
+/** Learns of each document as it is gathered for a page, and throws if there is no room for it. */
+export type Hold = (document: StoredDocument) => void;
 
 /** What is beside `documents` may cost more than they do, so it is computed when it is asked for. */
 export interface Page {
@@ -37,6 +41,7 @@ export interface PageCut {
   readonly after: Cursor | undefined;
   readonly before: Cursor | undefined;
   readonly offset: number;
+  readonly hold?: Hold | undefined;
 }
 
 /** Reads a page to learn one thing about it. */
@@ -46,13 +51,13 @@ export function* answer(page: Steps<Page>, question: 'hasNextPage' | 'hasPreviou
 
 /** @throws {BadUserInputError} */
 export function cutOf(request: PageRequest, documentOf: DocumentOf): PageCut {
-  const { first, last, offset = 0 } = request;
+  const { first, last, offset = 0, hold } = request;
   checkCount(first, 'first');
   checkCount(last, 'last');
   checkOffset(offset, last);
   const after = cursorGiven(documentOf, request, 'after');
   const before = cursorGiven(documentOf, request, 'before');
-  return { first, last, after, before, offset };
+  return { first, last, after, before, offset, hold };
 }
 
 /** @throws {BadUserInputError} */

@@ -7,6 +7,7 @@ import { type Selection, selectionOf } from '../filters/selection.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { scanned, selected } from '../indexes/scan.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { Batch } from './batch.ts';
 import { alikeEntries, entriesAtOnce, type IndexRanges, passingEntries } from './index-ranges.ts';
 import { type NeededIndex, neededForMatches } from './needed-index.ts';
 import { isExact, Planner, type Search } from './planner.ts';
@@ -57,13 +58,14 @@ function* found(planner: Planner, search: Search, selection: Selection): Batches
         yield matches.filter((document) => members.findIndex((holds) => holds(document)) === place);
     return;
   }
+  const batch = new Batch();
   for (const ids of idsOf(search)) {
-    const matches: StoredDocument[] = [];
     for (const id of ids) {
       const document = selected(reader, collection, id, selection);
-      if (document !== undefined) matches.push(document);
+      if (document !== undefined) batch.add(document);
+      if (batch.isFull) yield batch.take();
     }
-    yield matches;
+    yield batch.take();
   }
 }
 

@@ -10,6 +10,7 @@ import { selectionOf } from '../filters/selection.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { selected } from '../indexes/scan.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { Batch } from './batch.ts';
 import { listedIds } from './conditions.ts';
 import { type IndexFit, withLists } from './index-fit.ts';
 import { orderIn, plainOrder } from './index-order.ts';
@@ -148,10 +149,11 @@ export function* inOrder(
   const rest = restOf(ranges);
   const selection = rest && selectionOf(rest);
   let taken = 0;
+  const matches = new Batch();
   for (const batch of entries.walk(from, to, skipped + wanted)) {
-    const matches: StoredDocument[] = [];
     for (const { key, id } of batch) {
       if (taken === skipped + wanted) break;
+      if (matches.isFull) yield matches.take();
       if (!(ranges.passes?.(key) ?? true)) continue;
       if (selection === undefined && taken < skipped) {
         taken += 1;
@@ -159,10 +161,10 @@ export function* inOrder(
       }
       const document = selection ? selected(reader, collection, id, selection) : reader.get(collection, id);
       if (document === undefined) continue;
-      if (taken >= skipped) matches.push(document);
+      if (taken >= skipped) matches.add(document);
       taken += 1;
     }
-    yield matches;
+    yield matches.take();
     if (taken === skipped + wanted) return;
   }
 }

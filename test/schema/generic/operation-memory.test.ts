@@ -1,7 +1,8 @@
 /** The result of one operation takes a limited amount of memory, however the operation asks for much. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { PageReader } from '../../../cli/client/fitting-page.ts';
 import { firstRefusal } from '../../../cli/client/server.ts';
-import { exportPages, type PageReader } from '../../../cli/export/export-collection.ts';
+import { exportPages } from '../../../cli/export/export-collection.ts';
 import { operationLimits } from '../../../common/limits/operations.ts';
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import { type Api, openApi } from '../api.ts';

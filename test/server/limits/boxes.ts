@@ -1,7 +1,12 @@
 /** Rows and boxes that refer to each other, by generated fields, by those of an SDL, and by resolvers. */
-import { collection, counter, defineCollections, reference, string } from '../../../definitions/language.ts';
+import { collection, counter, defineCollections, json, reference, string } from '../../../definitions/language.ts';
 
-const fields = { title: string(), box: reference('boxes', { reverse: 'rows' }), next: reference('rows') };
+const fields = {
+  title: string(),
+  parts: json(),
+  box: reference('boxes', { reverse: 'rows' }),
+  next: reference('rows'),
+};
 
 export default defineCollections(
   { boxes: collection('Box', { stock: counter({ min: 0 }), likes: counter() }), rows: collection('Row', fields) },
