@@ -68,7 +68,8 @@ describe('a server whose data folder has documents that are too large for any me
       }
     }
     const bytes = oversizedDocument();
-    await damage(folder, 'kept-states', () => bytes);
+    // The site's own records stay, or the log would name one of them.
+    await damage(folder, 'kept-states', (stored, key) => (key.includes('__') ? stored : bytes));
     await forgetDocumentFormat(folder);
   });
   afterEach(() => rm(folder, { recursive: true }));

@@ -41,12 +41,12 @@ const openFile = (path: string) =>
 export async function damage(
   path: string,
   table: string,
-  change: (value: Buffer) => Buffer | undefined,
+  change: (value: Buffer, key: Buffer) => Buffer | undefined,
 ): Promise<void> {
   const root = openFile(path);
   const opened = root.openDB<Buffer, Buffer>(table, binary);
   for (const { key, value } of [...opened.getRange()]) {
-    const changed = change(value);
+    const changed = change(value, key);
     await (changed ? opened.put(key, changed) : opened.remove(key));
   }
   await root.close();
