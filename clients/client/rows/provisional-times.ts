@@ -36,7 +36,7 @@ export class ProvisionalTimes {
     this.#lastWrite = waiting > 0 ? this.#horizon : Number.NEGATIVE_INFINITY;
   }
 
-  /** Notes the stamps of confirmed rows. One in the future, which the admin may have given, tells nothing of the clock. */
+  /** Notes the stamps of confirmed rows. A future one, which the admin may have given, tells nothing of the clock. */
   *noteStamps(rows: readonly RowUpdate[], engine: Engine): Steps<void> {
     const horizon = this.#horizon;
     for (const [index, row] of rows.entries()) {
