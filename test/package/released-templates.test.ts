@@ -91,7 +91,8 @@ it('The default template passes its checks after the upgrade, and its open tab k
   const openAllAlong = await openTab();
   await openAllAlong.goto(url);
   await addNote(openAllAlong, 'Buy milk');
-  await untilKept(openAllAlong);
+  await expectNotes(openAllAlong, 'Buy milk♥ 0');
+  await expectStatus(openAllAlong, 'Online');
 
   await released.end('SIGTERM');
   await like(openAllAlong);
