@@ -1,6 +1,8 @@
 /**
  * Removes a document that has more dependents than one transaction can take. The document goes at once, and leaves a
  * note. A job applies `onRemove` to the dependents in batches, and the rules hide them until the note is gone.
+ *
+ * Known limit: a linked site does not get the note, so it may show the dependents until the job has removed them.
  */
 import { removalLimits } from '../common/limits/jobs.ts';
 import type { DefinedCollections, Dependents } from '../definitions/definitions.ts';

@@ -2,6 +2,9 @@
  * Resolvers are synchronous, and cannot pause. So a read that needs a long scan is aborted, the scan runs in steps, and
  * the read then runs again.
  *
+ * Known limit: a mutation never pauses, and neither does a watch after its first result. If either needs a new index,
+ * the scan blocks the page.
+ *
  * Source: React's Suspense.
  */
 import type { Steps } from '../../replica/environment/turns.ts';

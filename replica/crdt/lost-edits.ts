@@ -76,7 +76,12 @@ function differs(
   return !stamps.some(isAfterLoss);
 }
 
-/** An increment replaces nothing. Cells after a loss have new origins, so the others give the restored value. */
+/**
+ * An increment replaces nothing. Cells after a loss have new origins, so the others give the restored value.
+ *
+ * Known limit: an increment drops the presence entries that it has seen. So if several replicas have counted since the
+ * loss, some of their cells pass for restored ones, and the counter may be reported although it has lost nothing.
+ */
 function lacksIncrements(counter: Counter, former: Value | undefined, isAfterLoss: IsAfterLoss): boolean {
   const [base] = counter.bases;
   if (base && (base.stamp.isDefault ? former === undefined : isAfterLoss(base.stamp))) return false;

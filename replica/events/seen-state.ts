@@ -4,7 +4,10 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { StoredVersions, type VersionedPrefix } from './stored-versions.ts';
 
-/** @param isSeen gets the last touch of a state @throws {StoreUnavailableError} */
+/**
+ * @param isSeen gets the last touch of a state
+ * @throws {StoreUnavailableError} the history's index is being built, so a backdated removal that needs it fails
+ */
 export function newestSeenState(
   prefix: VersionedPrefix,
   name: DocumentName,

@@ -74,7 +74,11 @@ export class ResumableHandler {
     await Promise.race([server.handle(request, response), new Promise((closed) => response.once('close', closed))]);
   }
 
-  /** The answer is the same for an unknown attachment and for a hidden one. */
+  /**
+   * The answer is the same for an unknown attachment and for a hidden one.
+   *
+   * Known limit: no read rule applies, so anybody who may upload and knows a file's id learns when it was erased.
+   */
   #answerErasure(response: ServerResponse, attachment: string): void {
     using view = this.#options.replica.read();
     answerJson(response, 200, { lastErasure: lastErasureOf(view, attachment) });

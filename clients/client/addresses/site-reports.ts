@@ -33,7 +33,12 @@ export type Holding = { readonly kind: 'whole' } | { readonly kind: 'spoke'; rea
 
 const whole: Holding = { kind: 'whole' };
 
-/** A deploy may change a spoke's scope, and a first document makes a collection local. */
+/**
+ * A deploy may change a spoke's scope, and a first document makes a collection local.
+ *
+ * Known limit: if a deploy narrows the scope, a connected device deletes the rows that leave the spoke, because its
+ * last report still counts them as held.
+ */
 const freshMilliseconds = 60_000;
 
 /** A sync that works while these questions fail starts over, so they must not follow each other at once. */

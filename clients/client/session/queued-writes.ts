@@ -1,4 +1,9 @@
-/** Decides which queued mutations an operation at the server must wait for, so that it sees their effects. */
+/**
+ * Decides which queued mutations an operation at the server must wait for, so that it sees their effects.
+ *
+ * Known limit: nothing waits for a mutation that only a linked site has, as the link may be down for days. So after a
+ * move between sites, a query that the server answers may lack the user's own writes.
+ */
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import type { OperationQueue } from '../queue/operation-queue.ts';
 import type { DeviceStore } from '../rows/device-store.ts';
