@@ -1,5 +1,6 @@
 /** Gives Node the time, randomness and network of a world. Servers, libraries and the test itself then live in it. */
 import nodeCrypto from 'node:crypto';
+import { getEventListeners } from 'node:events';
 import { Agent } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
@@ -38,9 +39,12 @@ export function takeOverNode(page: Page, time: VirtualTime): Replacements {
   replacements.replace(Agent.prototype, { createConnection: connect });
   awaitWebCrypto(replacements, time);
   compressAtOnce(replacements);
+  releaseJoinedSignals(replacements);
   syncBuiltinESMExports();
   return replacements;
 }
+
+const RealWeakRef = WeakRef;
 
 /** The garbage collector must not decide which cache is hit. */
 class StrongRef<Target> {
@@ -53,6 +57,26 @@ class StrongRef<Target> {
   deref(): Target {
     return this.#target;
   }
+}
+
+/**
+ * Node keeps a joined signal in memory until it aborts or has no listener. A page ends without closing its client, so
+ * its signals would keep the whole world.
+ */
+function releaseJoinedSignals(replacements: Replacements): void {
+  const { any } = AbortSignal;
+  const joined: WeakRef<AbortSignal>[] = [];
+  replacements.set(AbortSignal, {
+    any(signals: AbortSignal[]) {
+      const signal = any(signals);
+      joined.push(new RealWeakRef(signal));
+      return signal;
+    },
+  });
+  replacements.defer(() => {
+    for (const signal of joined.flatMap((one) => one.deref() ?? []))
+      for (const listener of getEventListeners(signal, 'abort')) signal.removeEventListener('abort', listener);
+  });
 }
 
 function awaitWebCrypto(replacements: Replacements, time: VirtualTime): void {

@@ -36,6 +36,10 @@ export class Replacements implements Disposable {
     }
   }
 
+  defer(cleanUp: () => void): void {
+    this.#undo.push(cleanUp);
+  }
+
   [Symbol.dispose](): void {
     for (const undo of this.#undo.splice(0).reverse()) undo();
     inForce.clear();
