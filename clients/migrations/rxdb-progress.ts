@@ -19,8 +19,12 @@ export type StoredProgress = FirstFormat &
     readonly push: (Pick<Push, 'key' | 'rows' | 'isAnswered'> & Partial<Push>) | null;
   };
 
-/** A tab of 0.4.0 takes a progress without this member for one of the first format, as `isOfFirstFormat` does. */
-export const presentFormat: FirstFormat = { checkpoint: null };
+/** The members by which `isProgress` and `isOfFirstFormat` know the present format, also in a tab of 0.4.0. */
+export const presentFormat: FirstFormat = { checkpoint: null, isLoading: false };
+
+/** Whether a checkpoint is of this adapter. A collection may have other replications too. */
+export const isProgress = (stored: Partial<StoredProgress> | undefined): stored is StoredProgress =>
+  stored?.push !== undefined && stored.isLoading !== undefined;
 
 export const isOfFirstFormat = ({ client, checkpoint }: StoredProgress): boolean =>
   client === undefined || checkpoint !== null;

@@ -14,7 +14,7 @@ import {
 } from 'rxdb';
 import { REPLICATION_STATE_BY_COLLECTION, type RxReplicationState } from 'rxdb/plugins/replication';
 import { ignore } from '../../common/ignore.ts';
-import type { StoredProgress } from '../migrations/rxdb-progress.ts';
+import { isProgress, type StoredProgress } from '../migrations/rxdb-progress.ts';
 import type { LedgerOptions } from './ledger.ts';
 import { newRound } from './progress.ts';
 
@@ -79,8 +79,7 @@ async function otherCheckpoints(collection: RxCollection, replication: State) {
       await instance.remove();
       await removeConnectedStorageFromCollection(collection, collectionName, schema);
     };
-    if (document && stored?.push !== undefined && stored.isLoading !== undefined)
-      found.push({ stored, savedAt: document._meta.lwt, remove });
+    if (document && isProgress(stored)) found.push({ stored, savedAt: document._meta.lwt, remove });
     else await instance.close();
   }
   return found;
