@@ -19,7 +19,9 @@ const forApps: ReadonlySet<string> = new Set([
   ...['attachment', 'uploadAttachment', 'fetchAttachment', 'attachmentFetch'],
 ]);
 
-const forAppsWithHistory: ReadonlySet<string> = new Set([...forApps, 'history', 'undo']);
+/** An app at a spoke reads `replica` to show the state of its link. */
+const keptBy = ({ history, spokes }: Definitions): ReadonlySet<string> =>
+  new Set([...forApps, ...(history ? ['history', 'undo'] : []), ...(spokes ? ['replica'] : [])]);
 
 /** Says once what the members of all collections' types have in common. */
 const description = `Each collection has the same fields. A document has \`_id\`, its id in the collection, and \`id\`, a global one for caches and
@@ -64,7 +66,7 @@ export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
   if (!definitions.api.generated) return withoutGenerated(schema, names);
   const roots = rootsOf(schema);
   const isDocument = ({ name }: GraphQLNamedType) => name === names.builtIn('Document');
-  const kept = definitions.history ? forAppsWithHistory : forApps;
+  const kept = keptBy(definitions);
   const hidden = (root: Root | undefined) =>
     genericRootFields.flatMap((name) => (root === undefined || kept.has(name) ? [] : names.builtIn(name, root)));
   const [repeated, authored] = [repeatedTypes(definitions, names), authoredTexts(definitions)];

@@ -52,6 +52,13 @@ describe('the schema', () => {
     expect(rootFields({ api: { generic: false } })).not.toContain('documents');
   });
 
+  it('has `replica` if the app has spokes, whose users watch their link', () => {
+    const watched = (source: unknown) => fieldsOf(appSchema(schemaOf(source)).getSubscriptionType());
+
+    expect(watched(t.defineCollections(blog))).not.toContain('replica');
+    expect(watched(t.defineCollections(blog, { spokes: { shop: { posts: {} } } }))).toContain('replica');
+  });
+
   it('has non-null required fields, unless api.nonNull is false', () => {
     const printed = (options?: Pick<t.SiteOptions, 'api'>) =>
       printSchema(appSchema(schemaOf(t.defineCollections(blog, options))));
