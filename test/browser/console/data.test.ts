@@ -110,7 +110,7 @@ const votesOf = (id: string) => ((Number(id.slice(-2)) - 1) * 7) % 12;
 describe('the conflicts', () => {
   /** Makes each write at another replica, as a client that has seen none of the others. */
   async function concurrently(fields: readonly string[], secret = adminSecret): Promise<void> {
-    const { token } = await stage.a.ask('{ collections { name } }', {}, bearer(secret));
+    const { token } = await stage.a.ask('{ issues { totalCount } }', {}, bearer(secret));
     for (const [index, field] of fields.entries()) {
       const extensions = { causality: { basedOn: token, client: `client ${index}` } };
       const response = await fetch(`${(index % 2 === 0 ? stage.a : stage.b).url}/graphql`, {
@@ -146,10 +146,7 @@ describe('the conflicts', () => {
       update('things', 'thing', 'set: { path: "x.a", value: 1 }'),
     ]);
     for (const id of issues(2, 4)) {
-      const writes = [
-        update('issues', id, 'set: { path: "points", value: 3 }'),
-        `remove(collection: "issues", id: "${id}")`,
-      ];
+      const writes = [`updateIssue(id: "${id}", set: { points: 3 })`, `removeIssue(id: "${id}")`];
       await concurrently(writes, await tokenOf({ sub: 'ann' }));
     }
     await concurrently([create('name: "First", plan: "free"'), create('name: "Second", seats: 3')]);

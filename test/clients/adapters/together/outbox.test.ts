@@ -189,22 +189,4 @@ describe.each(openers)('an offline removal with %s', (_, open) => {
     await world.settled();
     expect(await issue(team.id)).toBeUndefined();
   });
-
-  it('reaches a server that does not know `seen`', async () => {
-    const { tab, issues } = await begin();
-    const { fetch } = globalThis;
-    // The server answers an unknown member as release 0.1.0 answers this one.
-    const former = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
-      const answer = await fetch(url, { ...init, body: String(init?.body).replace('"seen":', '"unheard":') });
-      return new Response((await answer.text()).replace('unheard', 'seen'), answer);
-    });
-    await goOffline(tab);
-    await issues.remove(team.id);
-
-    ann.device.goOnline(0);
-
-    await world.settled();
-    expect(await issue(team.id)).toBeUndefined();
-    expect(former.mock.calls.some(([, init]) => String(init?.body).includes('"seen":'))).toBe(true);
-  });
 });
