@@ -21,7 +21,7 @@ export class CountReport {
 
   /**
    * The numbers take the place of the root's identity. There they travel in the patches of a watched query and in
-   * cached results, and released clients remove them together with that member.
+   * cached results, and clients remove them together with that member.
    */
   addTo(data: Data): Data {
     return this.#byKey?.size ? { ...data, [identityKey]: Object.fromEntries(this.#byKey) } : data;

@@ -17,7 +17,7 @@ export const serverOnlyType = '_ServerOnly';
 export type ManifestType =
   /** The name that the scalar has unless a definition takes it; empty for a custom one. */
   | { readonly scalar: string /** Its values pass as they are. */; readonly isPlain?: true }
-  /** A type whose members the device does not learn. Released clients take the app's interfaces for such types. */
+  /** A type whose members the device does not learn. */
   | { readonly opaque: true; readonly interfaceFields?: ByName<ManifestOutput> }
   /** `isForeign`: the resolvers of the server get values that JSON cannot hold. */
   | { readonly values: ByName<unknown>; readonly isForeign?: true }
@@ -34,12 +34,12 @@ export interface Sharing {
 export interface ManifestObject {
   readonly fields: ByName<ManifestOutput>;
   readonly serverOnly?: readonly string[];
-  /** The non-null fields that only the server has, also of `Query`. Released clients pass over it. */
+  /** The non-null fields that only the server has, also of `Query`. */
   readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
-  /** A collection's type is no `Node`, because of its own `id`. Released clients pass over it. */
+  /** A collection's type is no `Node`, because of its own `id`. */
   readonly lacksNode?: true;
-  /** The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
+  /** The custom fields that have a shared resolver, or show a property. */
   readonly shared?: ByName<Sharing & { readonly output: ManifestOutput }>;
   /** Besides the one that `is` implies. */
   readonly interfaces?: readonly string[];
@@ -87,11 +87,11 @@ export interface ManifestCollection
   > {
   readonly fields: ByName<ManifestField>;
   readonly names: Pick<DerivedNames, 'upsertMany' | 'updateMany' | 'removeMany' | 'aggregateField'> &
-    /** The manifest of an older server lacks it. */
+    /** A device may have stored a manifest without it. */
     Partial<Pick<DerivedNames, 'create'>>;
   /** The fields that the user may read in no document. */
   readonly hidden: readonly Path[];
-  /** The keypaths of each unique key, in the form in which it compares them. Released clients pass over it. */
+  /** The keypaths of each unique key, in the form in which it compares them. */
   readonly uniqueKeys?: readonly (readonly Path[])[] | undefined;
   /** Whether rules look for its documents from others, as for memberships. */
   readonly decidesRights?: boolean | undefined;
@@ -121,8 +121,8 @@ export interface Manifest {
   /** Given if the schema has shared resolvers, and the user has no cookie. */
   readonly roles?: readonly string[];
   /**
-   * Takes the place of `roles` for a user with a cookie, because the client of 0.3.0 concludes from `roles` that
-   * it has all claims. For each name in `knownClaims`, `claims` has the whole claim, or the user has none.
+   * Takes the place of `roles` for a user with a cookie, as `roles` tells a device that it has all claims.
+   * For each name in `knownClaims`, `claims` has the whole claim, or the user has none.
    */
   readonly cookie?: { readonly roles: readonly string[]; readonly knownClaims: readonly string[] };
   /** The generated names that have yielded to the app's, by `ChatFilter`, `Query.chats` or `Chat.messages`. */

@@ -35,6 +35,12 @@ export function inputValue(value: unknown, type: GraphQLInputType): unknown {
   }
 }
 
+type ReadVariables = ReturnType<typeof graphql.getVariableValues>;
+
+/** The values in a result of `getVariableValues` without errors. Version 17 nests them one level deeper. */
+export const coercedVariables = (read: ReadVariables): Readonly<Record<string, unknown>> =>
+  is16 ? Reflect.get(read, 'coerced') : (read.variableValues?.coerced ?? {});
+
 /** Only 17 has `default`, which is not coerced yet. The arguments of introspection have no other form there. */
 export function defaultOf({ type, defaultValue, default: given }: GraphQLArgument | GraphQLInputField): unknown {
   if (given === undefined) return defaultValue;

@@ -146,7 +146,7 @@ class TypeList {
   #described(type: GraphQLNamedType): ManifestType {
     const { builtIn } = this.#names;
     if (this.#isClosed(type)) return { opaque: true };
-    // On a device, an upload is an attachment's id. Clients of 0.3.0 know no scalar `Upload`, and pass it unchanged.
+    // On a device, an upload is an attachment's id.
     if (isScalarType(type) && isUploadScalar(type)) return { scalar: 'Upload' };
     if (type.extensions.isPlain) return { scalar: '', isPlain: true };
     if (isScalarType(type)) return { scalar: Object.keys(scalars).find((name) => builtIn(name) === type.name) ?? '' };

@@ -16,6 +16,7 @@ import type { SyncEvent } from '../resolvers/sync/sync-source.ts';
 import type { TypedInput } from '../resolvers/typed/filters.ts';
 import { namesOf } from './app-schema.ts';
 import type { Builder } from './builder/builder.ts';
+import { coercedVariables } from './graphql-versions.ts';
 import { manifestOf } from './manifest.ts';
 
 /** Changes and manifests are JSON, but their interfaces have no index signatures. */
@@ -181,6 +182,5 @@ function coerced(name: string, type: string, json: unknown, info: GraphQLResolve
   const read = getVariableValues(info.schema, [declared], { [name]: json }, { maxErrors: 1 });
   const [error] = read.errors ?? [];
   if (error !== undefined) throw new BadUserInputError(name, error.message.replace(`Variable "$${name}" `, ''));
-  // Version 16 of graphql-js does not nest the values.
-  return Object(read.variableValues ?? read).coerced[name];
+  return coercedVariables(read)[name] as object;
 }

@@ -32,7 +32,8 @@ interface Decoded {
 
 /** A strict decoder does not say where it fails, so a lenient one runs beside it. */
 async function* decoded(chunks: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<Decoded> {
-  const [lenient, strict] = [new TextDecoder(encoding), new TextDecoder(encoding, { fatal: true })];
+  const lenient = new TextDecoder(encoding);
+  const strict = new TextDecoder(encoding, { fatal: true });
   const next = (bytes: Uint8Array | undefined): Decoded => {
     const options = { stream: bytes !== undefined };
     const text = lenient.decode(bytes, options);

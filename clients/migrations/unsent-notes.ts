@@ -22,8 +22,14 @@ const isNote = ({ key }: OutboxWrite): boolean => key.startsWith(prefix);
 /** A placeholder for each note. */
 const notedWrites = (): readonly OutboxWrite[] =>
   localItems<Note>(prefix).map(([key, { collection, place, user = null, oldest }]) => ({
-    ...{ key, source: `noted ${place}`, collection, ids: [], user },
-    ...{ made: { first: oldest, last: oldest }, needsSource: true, state: 'queued' },
+    key,
+    source: `noted ${place}`,
+    collection,
+    ids: [],
+    user,
+    made: { first: oldest, last: oldest },
+    needsSource: true,
+    state: 'queued',
   }));
 
 /** Gives the store a placeholder for each note, and takes out those whose note is gone. */

@@ -40,7 +40,7 @@ export interface Causality extends Basis {
   readonly awaitedUntil?: number | undefined;
   /** By the device's clock, in milliseconds. */
   readonly writtenAt: number;
-  /** W41. Missing in the writes of released clients. */
+  /** W41. A stored write may lack it. */
   readonly moment?: EditMoment | undefined;
   /**
    * The client name. The server lets a write replace all earlier writes with the same name. By default, all writes of a

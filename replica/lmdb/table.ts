@@ -1,4 +1,4 @@
-/** A table of a store. It outlasts the file that it was opened in, but a range of it does not. */
+/** A table of a store. It stays usable when the store moves to a new file, whereas an open range of it ends then. */
 import type { Database, RangeOptions, RootDatabase } from 'lmdb';
 
 export type Root = RootDatabase<Buffer, Buffer>;

@@ -4,7 +4,7 @@ import type { Filter } from '../../replica/query/filters/filter.ts';
 /** Of one collection at a spoke. `local`: the spoke has documents of its own, which the hub never gets. */
 export type HeldPart = 'all' | 'none' | 'local' | Filter;
 
-/** The member `site` of the answer to a probe. A server of release 0.3.0 leaves it out. */
+/** The member `site` of the answer to a probe. */
 export interface SiteReport {
   readonly isSpoke: boolean;
   /** From `heldText`, if the probe has asked a spoke for it. */

@@ -4,7 +4,7 @@ import { BadUserInputError } from '../../common/errors.ts';
 
 export const scopeHashCharacters = 6;
 
-/** Stands among the hashes of a token that has sights. Release 0.2.0 ignores the hashes that it does not know. */
+/** Stands among the hashes of a token that has sights. A device may have stored one without them. */
 const sightsMark = 'sights';
 
 /** How a token names a scope. */

@@ -81,7 +81,7 @@ export class Mutations {
     if (erased === undefined || errors === undefined || result.extensions?.causality) return result;
     if (errors.some(({ extensions }) => extensions.retry !== 'never')) return result;
     const [first] = errors;
-    // Released clients look for this flag in the first error.
+    // Clients look for this flag in the first error.
     if (first && upsertsOnly(erased, operation, request)) first.extensions.onlyErased = true;
     const { collection, id } = erased;
     const isTold = errors.some(({ extensions }) => extensions.collection === collection && extensions.id === id);

@@ -1,7 +1,7 @@
 /**
  * Decides when a temporary error becomes final, if the app's code has not said that it is temporary. An outbox
  * sends its writes in order, so one write that is refused for ever would hold up all later ones. The server decides,
- * because released clients retry every temporary error without end.
+ * because clients retry every temporary error without end.
  */
 import type { GraphQLErrorExtensions } from 'graphql';
 import { LRUCache } from 'lru-cache';

@@ -36,7 +36,7 @@ export const withGaps = (event: SyncEvent): object => ({
 
 export const frameOf = (result: object): Frame => JSON.stringify(result).split(gaps);
 
-/** The released clients need two or three for an operation. */
+/** A client needs two or three for an operation. */
 const mostFrames = 8;
 
 /** By `frameNameOf`. */

@@ -9,6 +9,7 @@ import {
   type TidelineError,
   UpgradeRequiredError,
 } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { presentProtocol, protocolParameter } from '../../common/protocol.ts';
 import type { OperationRequest } from './request.ts';
@@ -56,7 +57,7 @@ function hasOutdatedDocument({ query, variables }: OperationRequest): boolean {
  * to one that an older client has stored.
  */
 function isOutdatedMutation({ extensions }: OperationRequest): boolean {
-  if (extensions?.trusted === undefined) return false;
-  const { collections, lastContact, order } = Object(extensions.causality);
+  if (extensions?.trusted === undefined || !isRecord(extensions.causality)) return false;
+  const { collections, lastContact, order } = extensions.causality;
   return collections !== undefined && lastContact === undefined && order === undefined;
 }

@@ -28,7 +28,7 @@ const areTexts = (list: unknown): boolean => Array.isArray(list) && list.every((
 
 const areRows = (rows: unknown): rows is NamedRows => isRecord(rows) && areTexts(rows.shown) && areTexts(rows.absent);
 
-/** V27. The list is empty for a released client. */
+/** V27. The rows that a queued operation names, whether its device showed them or not. */
 export function namedRowsOf({ extensions }: Pick<OperationRequest, 'extensions'>): readonly string[] {
   const device = extensions?.device;
   return isRecord(device) && areRows(device.rows) ? [...device.rows.shown, ...device.rows.absent] : [];
