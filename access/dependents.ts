@@ -10,6 +10,7 @@ import { clearing } from '../definitions/sets.ts';
 import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
+import { documentRoom } from '../replica/query/document-room.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import { isMembersPath, withoutMembers } from '../replica/query/members.ts';
 import { matching } from '../replica/query/plans/matching.ts';
@@ -83,7 +84,9 @@ export function* hasUnseenDependents(
 /** Writes change what is found, so all are found first. */
 function* referring(writer: DocumentWriter, collection: string, path: Path, id: string): Steps<StoredDocument[]> {
   const found: StoredDocument[] = [];
+  const hold = documentRoom('one transaction', 'remove the documents that refer to this one first');
   for (const documents of matching(writer, collection, refersTo(path, id))) {
+    for (const document of documents) hold(document);
     found.push(...documents);
     checkDocumentCount(found.length);
     yield;

@@ -33,5 +33,6 @@ export async function since(_: unknown, args: ChangesArguments, context: Context
     waitForAfter(context.replica, args.after),
     context.replica.changes({ collection, filter, first, after: tag.takeFrom(args.after ?? undefined) }),
   );
+  for (const document of page.documents) context.memory.hold(document);
   return { ...page, token: tag.addTo(page.token), removed: page.removed.map((id) => ({ collection, id })) };
 }

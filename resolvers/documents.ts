@@ -69,7 +69,7 @@ const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 /** @param info of the field that shows the page */
 export function* countedPage({ reader, memory }: SharedContext, request: PageRequest, info: Info): Steps<Connection> {
   const isCount = request.first !== 0 && [...selectedFields(info, [])].every((name) => countFields.has(name));
-  return yield* reader.page(isCount ? { ...request, first: 0 } : { ...request, hold: memory.roomForPage?.() });
+  return yield* reader.page(isCount ? { ...request, first: 0 } : { ...request, hold: memory.hold });
 }
 
 export const hasNextPage = (page: Connection, _: unknown, { turns }: SharedContext): MaybePromise<boolean> =>

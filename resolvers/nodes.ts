@@ -18,7 +18,9 @@ export function one(_: unknown, { id }: { readonly id: string }, context: Shared
   const named = decodeGlobalId(id);
   if (named === undefined || !isOpenTo(context, named.collection)) return undefined;
   const document = context.reader.get(named.collection, named.id);
-  if (document === undefined || named.view === 'document') return document;
+  if (document === undefined) return undefined;
+  context.memory.hold(document);
+  if (named.view === 'document') return document;
   const definition = context.definitions.get(named.collection);
   // The schema may not have the type of a collection with `api: false`.
   return definition === undefined || definition.api === false ? undefined : typedDocument(definition, document);

@@ -8,11 +8,12 @@ import { PayloadTooLargeError, ServerBusyError } from '../common/errors.ts';
 import { heapBytes } from '../common/heap.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import { operationLimits } from '../common/limits/operations.ts';
-import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
-import type { Hold } from '../replica/query/pages/page-request.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { DocumentState } from '../replica/crdt/document-node.ts';
+import { storedState } from '../replica/crdt/implied.ts';
+import { knownBytesOf, sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
+import { documentRoom } from '../replica/query/document-room.ts';
+import type { Hold, StoredDocument } from '../replica/query/stored-document.ts';
 import type { Value } from '../replica/values/value.ts';
-import { pageRoom } from './page-room.ts';
 
 const mostResultBytes = Math.min(
   operationLimits.operationMemoryBytes,
@@ -27,7 +28,11 @@ const shared = {
   results: new Set<RequestMemory>(),
   resultBytes: 0,
   writtenBytes: 0,
+  /** A cached document is in memory once, however many results hold it. So only the first counts it here. */
+  documents: new WeakSet<DocumentState>(),
 };
+
+const shorterPages = 'ask for shorter pages';
 
 /** The executions that were refused for the sake of others, and run again one after the other. */
 const repeated: { ended: Promise<unknown>; running?: RequestMemory | undefined } = { ended: Promise.resolve() };
@@ -44,7 +49,11 @@ export class RequestMemory {
   #grantedBytes = 0;
   /** Set once the result has no more room. */
   #stop: GraphQLError | undefined;
-  #pages: Hold | undefined;
+  #documents: Hold | undefined;
+  /** The part of `#bytes` that held documents take. They have a limit of their own. */
+  #documentBytes = 0;
+  /** The `find`s that are under way. */
+  #finds: { readonly hold: Hold; count: number } | undefined;
 
   /** Why the whole operation has failed; undefined while its result has room. */
   get refusal(): Error | undefined {
@@ -64,12 +73,13 @@ export class RequestMemory {
   retain(bytes: number, document?: StoredDocument): void {
     if (this.#stop) return;
     this.#add(bytes);
-    if (document && this.#bytes > documentLimits.documentMemoryBytes) {
+    const resultBytes = this.#bytes - this.#documentBytes;
+    if (document && resultBytes > documentLimits.documentMemoryBytes) {
       const { memoryBytes } = sizeOfDocument(document.state);
       if (memoryBytes > documentLimits.documentMemoryBytes)
         this.#grantedBytes = Math.max(this.#grantedBytes, memoryBytes);
     }
-    if (this.#bytes > mostResultBytes + this.#grantedBytes) {
+    if (resultBytes > mostResultBytes + this.#grantedBytes) {
       const remedy = 'ask for shorter pages, for fewer fields or levels, or in several operations';
       this.#refuse(new PayloadTooLargeError('the result, in memory,', undefined, mostResultBytes, remedy));
     }
@@ -86,7 +96,8 @@ export class RequestMemory {
   /** Runs a refused and released execution again, with the right of way. */
   again<Result>(execute: () => Result | Promise<Result>): Promise<Result> {
     const executed = repeated.ended.then(() => {
-      [this.#bytes, this.#behindSets, this.#stop, this.#pages] = [0, 0, undefined, undefined];
+      this.#bytes = this.#documentBytes = this.#behindSets = 0;
+      this.#stop = this.#documents = undefined;
       repeated.running = this;
       return execute();
     });
@@ -140,17 +151,39 @@ export class RequestMemory {
     this.retain(tally.memoryBytes, document);
   }
 
-  /** The pages of a result share their room, as aliases and nested lists hold many at once. */
-  roomForPage(): Hold {
-    this.#pages ??= pageRoom((error) => this.#refuse(error));
-    return this.#pages;
+  /**
+   * Counts a document that the result keeps whole: in a list, or above a field that waits.
+   * @throws {PayloadTooLargeError} @throws {ServerBusyError}
+   */
+  readonly hold: Hold = (document) => {
+    const bytes = knownBytesOf(document.state);
+    if (bytes === 0) return;
+    this.checkRoom();
+    this.#documents ??= documentRoom('a result', shorterPages, (error) => this.#refuse(error));
+    this.#documents(document);
+    const state = storedState(document.state);
+    if (shared.documents.has(state)) return;
+    shared.documents.add(state);
+    this.#documentBytes += bytes;
+    this.retain(bytes);
+  };
+
+  /** A `find` that runs alone has its own room, as a resolver may go through a collection and let each page go. */
+  roomForFind(): Hold {
+    return this.#finds?.hold ?? documentRoom('a find', shorterPages);
   }
 
-  /** Each `find` has its own room, as a resolver may go through a collection and let each page go. */
-  roomForFind(): Hold {
-    return pageRoom((error) => {
-      throw error;
-    });
+  /** Runs a `find` that others may overlap. They share their room. */
+  async amongFinds<Result>(find: () => Result | Promise<Result>): Promise<Result> {
+    this.#finds ??= { hold: documentRoom('the finds that are under way', shorterPages), count: 0 };
+    const finds = this.#finds;
+    finds.count += 1;
+    try {
+      return await find();
+    } finally {
+      finds.count -= 1;
+      if (finds.count === 0) this.#finds = undefined;
+    }
   }
 
   /** Counts a write before it is made. @throws {PayloadTooLargeError} @throws {ServerBusyError} */

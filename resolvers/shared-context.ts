@@ -47,8 +47,8 @@ export interface SharedContext {
   readonly reader: SharedReader;
   readonly attachments: Pick<Attachments, 'fileUrl'>;
   readonly turns: Pick<OperationTurns, 'run' | 'runNow'>;
-  readonly memory: Pick<RequestMemory, 'retain' | 'retainValue' | 'retainWritten' | 'retainBehindSet'> &
-    Partial<Pick<RequestMemory, 'roomForPage' | 'roomForFind'>>;
+  readonly memory: Pick<RequestMemory, 'retain' | 'retainValue' | 'retainWritten' | 'retainBehindSet' | 'hold'> &
+    Partial<Pick<RequestMemory, 'roomForFind'>>;
   readonly transaction?: SharedTransaction | undefined;
   readonly device?: DeviceOperation | undefined;
   readonly mustRemove?: boolean | undefined;

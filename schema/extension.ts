@@ -95,7 +95,8 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
         customContext(contextAt(context, info)),
         info,
       );
-      return typed(value, field.type, name);
+      if (value instanceof Promise && isTypedDocument(source, context)) context.memory.hold(source.document);
+      return typed(value, field.type, name, context);
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
     const unmasked = () => {
@@ -184,13 +185,15 @@ const isEvent = (value: unknown, { parentType, schema }: GraphQLResolveInfo): va
  * The value of a field, with documents in the form that the other resolvers know. D12. An incomplete document becomes
  * null, or leaves its list if that has no place for null.
  */
-function typed(value: unknown, type: GraphQLType, name: string): unknown {
-  if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name));
+function typed(value: unknown, type: GraphQLType, name: string, context: Context): unknown {
+  if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name, context));
   if (Array.isArray(value)) {
     const list = getNullableType(type);
     const of = isListType(list) ? list.ofType : list;
     const shown = isNonNullType(of) ? value.filter((item) => !isIncomplete(item)) : value;
-    return shown.map((item) => typed(item, of, name));
+    for (const item of shown)
+      if (item instanceof ResolverDocument) context.memory.hold(ResolverDocument.typed(item).document);
+    return shown.map((item) => typed(item, of, name, context));
   }
   if (!(value instanceof ResolverDocument)) return value;
   const named = getNamedType(type);

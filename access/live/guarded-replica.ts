@@ -239,16 +239,6 @@ export class GuardedReplica {
     return costOfMatching(view, collection, visible).documents;
   }
 
-  /** The matches as the principal sees them now. The filter must bound their number. */
-  *matching(query: ReadFrom): Steps<readonly StoredDocument[]> {
-    const documents: StoredDocument[] = [];
-    for (const matches of this.batches(query)) {
-      documents.push(...matches);
-      yield;
-    }
-    return documents;
-  }
-
   /** The matches as the principal sees them at the first batch. The caller may pause after each. */
   *batches({ collection, filter }: ReadFrom): Generator<readonly StoredDocument[], void, undefined> {
     using view = this.#replica.read();

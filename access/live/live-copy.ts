@@ -6,6 +6,7 @@ import { PayloadTooLargeError } from '../../common/errors.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { memoized } from '../../common/memoized.ts';
 import { SharedSteps, type Steps } from '../../replica/environment/turns.ts';
+import { documentRoom } from '../../replica/query/document-room.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { sortDocuments } from '../../replica/query/filters/order.ts';
 import { DocumentList } from '../../replica/query/live/document-list.ts';
@@ -266,9 +267,11 @@ export class LiveCopy implements Follower, Disposable {
   *#readWhole(): Steps<ResultChange> {
     const { collection, filter } = this.#query;
     const documents: StoredDocument[] = [];
+    const hold = documentRoom('a live query', 'filter more narrowly');
     try {
       using view = this.#replica.read();
       for (const matches of new GuardedReader(view, this.#rights, undefined).matching(collection, filter)) {
+        for (const match of matches) hold(match);
         if (documents.push(...matches) > liveLimits.liveDocuments)
           throw new CopyTooLargeError(liveLimits.liveDocuments);
         yield;

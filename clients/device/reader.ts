@@ -40,6 +40,7 @@ const memory = {
   retainValue: uncounted,
   retainWritten: uncounted,
   retainBehindSet: uncounted,
+  hold: uncounted,
 };
 
 const firstRow: PageCut = { first: 1, last: undefined, after: undefined, before: undefined, offset: 0 };

@@ -25,4 +25,8 @@ export const memoryLimits = {
   recentIndexShare: 0.25,
   /** A search hands over its matches once they take so much, so that its caller can refuse them or let them go. */
   batchBytes: 4 * mebibyte,
+  /** A page of changes ends once its documents take so much, and a live query reads no further past its `first`. */
+  readAheadBytes: 16 * mebibyte,
+  /** The share of the heap for the whole documents that one result, live query or transaction keeps at once. */
+  heldDocumentShare: 1 / 4,
 } as const;

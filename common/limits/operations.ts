@@ -12,8 +12,6 @@ export const operationLimits = {
   /** The share of results that are made side by side. The oldest, and one of `smallResultBytes`, always has room. */
   sharedResultHeapShare: 1 / 4,
   smallResultBytes: mebibyte,
-  /** The share of the whole documents in the pages of one result, or of one `find` of a resolver. */
-  pageHeapShare: 1 / 4,
   /** What the error of a field counts: it has a stack and a path, and is copied for the client. */
   fieldErrorBytes: 4 * kibibyte,
   /** What a field counts while it waits: its suspended work, and the promises of the objects above it. */

@@ -10,6 +10,9 @@ export interface StoredDocument {
   readonly state: DocumentState;
 }
 
+/** Learns of each document that some work keeps in memory, and throws if there is no room for it. */
+export type Hold = (document: Pick<StoredDocument, 'state'>) => void;
+
 /** D14. A reader's document without its implied values, for code that compares or copies stored entries. */
 export function asStored(document: StoredDocument): StoredDocument {
   const state = storedState(document.state);

@@ -11,8 +11,10 @@
 
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { logLimits } from '../../common/limits/log.ts';
+import { memoryLimits } from '../../common/limits/memory.ts';
 import type { ChangesPage, ChangesRequest, FirstPages } from '../changes-page.ts';
 import { touchPosition } from '../crdt/document.ts';
+import { knownBytesOf } from '../crdt/memory.ts';
 import type { Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
 import { asLongAs, type Steps } from '../environment/turns.ts';
@@ -322,7 +324,7 @@ function* fill(
     const listed = places[next];
     const change = listed && changes.changeAt(listed, listing.head);
     if (listed === undefined || change === undefined) continue;
-    if (page.size >= first) return { ...listing, start: next };
+    if (page.size >= first || page.bytes >= memoryLimits.readAheadBytes) return { ...listing, start: next };
     page.add({ position: listed.position, id: listed.id }, change);
   }
   return undefined;
@@ -337,6 +339,8 @@ class PageOfChanges {
    * hidden id.
    */
   sent: TouchPlace;
+  /** What the large ones among its documents take in memory. */
+  bytes = 0;
 
   constructor({ position, id = '' }: Place) {
     this.sent = { position, id };
@@ -358,6 +362,7 @@ class PageOfChanges {
     this.set(place.id, change);
     this.#places.set(place.id, place);
     this.sent = place;
+    if (change !== 'REMOVED') this.bytes += knownBytesOf(change.state);
   }
 
   /** Gives the token with which the page would have ended at a document. @param last the token of `sent` */

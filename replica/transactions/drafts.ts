@@ -3,9 +3,11 @@
 import { BadUserInputError } from '../../common/errors.ts';
 import type { DraftedDocument } from '../counter-guard.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
 import { isSameDot } from '../crdt/observed.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
+import { documentRoom } from '../query/document-room.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import { checkDocumentCount } from '../transaction.ts';
@@ -33,6 +35,7 @@ export class Drafts extends DocumentMap<Draft> {
   documentCount = 0;
   #systemDocumentCount = 0;
   #isSealed = false;
+  readonly #hold = documentRoom('one transaction', 'write to fewer at once');
 
   /** The history takes all writes of an undo for the opposite of one transaction, so no other may follow them. */
   seal(): void {
@@ -44,8 +47,9 @@ export class Drafts extends DocumentMap<Draft> {
     if (this.#isSealed && !isSystemCollection(collection)) throw undoNotAlone();
   }
 
-  /** @throws {PayloadTooLargeError} */
-  countDocument(collection: string): void {
+  /** @param former the state over which the run writes @throws {PayloadTooLargeError} */
+  countDocument(collection: string, former: DocumentState | undefined): void {
+    if (former) this.#hold({ state: former });
     this.documentCount += 1;
     if (isSystemCollection(collection)) this.#systemDocumentCount += 1;
     checkDocumentCount(this.documentCount - this.#systemDocumentCount);

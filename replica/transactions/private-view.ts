@@ -334,8 +334,8 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   #newDraft(collection: string, id: string): Draft {
-    this.#drafts.countDocument(collection);
     const former = this.#former(collection, id);
+    this.#drafts.countDocument(collection, former.state);
     const sight = this.sight && !isSystemCollection(collection) ? this.sight.of(collection, id, former) : undefined;
     const made: Draft = {
       draft: new DocumentDraft(former.state, this.#writer, sight && new SeenPart(former.state, this.#writer, sight)),
@@ -406,7 +406,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     const document = this.get(collection, id);
     if (!document) return false;
     this.#evictions ??= new DocumentMap();
-    if (!this.#evictions.has(collection, id)) this.#drafts.countDocument(collection);
+    if (!this.#evictions.has(collection, id)) this.#drafts.countDocument(collection, document.state);
     this.#evictions.set(collection, id, { collection, id, lastWriter: document.state.lastWriter });
     return true;
   }

@@ -9,7 +9,8 @@
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { LiveCopy } from '../../access/live/live-copy.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { documentRoom } from '../../replica/query/document-room.ts';
+import type { Hold, StoredDocument } from '../../replica/query/stored-document.ts';
 import { type Lender, lendersOf } from './head-lenders.ts';
 import { addEdit, type RowEdit, type UnsentRows } from './unsent-rows.ts';
 import {
@@ -40,6 +41,8 @@ interface Backlog {
   readonly unread: Set<ValueWindow>;
   /** The windows whose heads were borrowed after their last edit, and so are of the present version. */
   borrowed: Set<ValueWindow> | undefined;
+  /** Counts the documents of the windows that are read for it. */
+  hold?: Hold;
 }
 
 const emptyBacklog = (): Backlog => ({ edits: new Map(), touched: new Map(), unread: new Set(), borrowed: undefined });
@@ -141,7 +144,8 @@ export class EachWindows implements Lender, Disposable {
 
   *#read(window: ValueWindow, backlog: Backlog): Steps<void> {
     const count = headRows(this.#set) + (backlog.touched.get(window)?.size ?? 0);
-    const documents = yield* window.read(this.#replica, count);
+    backlog.hold ??= documentRoom('a scope', 'give it a smaller `first`');
+    const documents = yield* window.read(this.#replica, count, backlog.hold);
     yield;
     this.#heads[window.place] = { documents, hasAll: documents.length < count };
     backlog.borrowed?.delete(window);

@@ -5,8 +5,9 @@ import type { Digest } from '../../common/comparison/digest.ts';
 import { PayloadTooLargeError } from '../../common/errors.ts';
 import { loadLimits, syncLimits } from '../../common/limits/devices.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
+import { memoryLimits } from '../../common/limits/memory.ts';
 import type { ChangesPage } from '../../replica/changes-page.ts';
-import { sizeOfDocument } from '../../replica/crdt/memory.ts';
+import { knownBytesOf, sizeOfDocument } from '../../replica/crdt/memory.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
@@ -115,13 +116,30 @@ export function* comparedPages(scope: PagedScope, summary: Summary): Pages {
   digests.clear();
   yield { note: { ...surplus, due: missing.length }, rows: new Map() };
   let isLogged = true;
-  for (let start = 0; start < missing.length; start += syncLimits.pageRows) {
-    const ids: Filter = { kind: 'in', path: ['_id'], values: missing.slice(start, start + syncLimits.pageRows) };
+  for (const unread = new Set(missing); unread.size > 0;) {
     isLogged &&= !hasJournaled(scope.replica.token);
-    const documents = yield* scope.replica.matching({ ...scope, filter: both(ids, scope.filter) });
-    yield { rows: unsentOf(documents) };
+    yield { rows: unsentOf(yield* takeRows(scope, unread)) };
   }
   return rest === undefined ? { rows: new Map(), place: isLogged ? read.token : undefined } : differingPage(rest);
+}
+
+/** Reads a page of the documents with these ids, and removes the ids that it has covered. */
+function* takeRows(scope: PagedScope, ids: Set<string>): Steps<readonly StoredDocument[]> {
+  const values = ids.values().take(syncLimits.pageRows).toArray();
+  const filter = both({ kind: 'in', path: ['_id'], values }, scope.filter);
+  const documents: StoredDocument[] = [];
+  let bytes = 0;
+  for (const matches of scope.replica.batches({ ...scope, filter })) {
+    for (const match of matches) {
+      documents.push(match);
+      ids.delete(match.id);
+      bytes += knownBytesOf(match.state);
+    }
+    if (bytes >= memoryLimits.readAheadBytes) return documents;
+    yield;
+  }
+  for (const id of values) ids.delete(id);
+  return documents;
 }
 
 /** For a scope that is a live list. */

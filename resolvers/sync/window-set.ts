@@ -8,7 +8,7 @@ import type { Steps } from '../../replica/environment/turns.ts';
 import { compileFilter, type Filter, type Predicate } from '../../replica/query/filters/filter.ts';
 import { compilePrecedes, type OrderField, type Precedes } from '../../replica/query/filters/order.ts';
 import { QueryIndex } from '../../replica/query/live/query-index.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { Hold, StoredDocument } from '../../replica/query/stored-document.ts';
 import type { TypedInput } from '../typed/filters.ts';
 import { followedFilter } from '../typed/followed-filter.ts';
 import type { RowEdit } from './unsent-rows.ts';
@@ -89,13 +89,13 @@ export class ValueWindow {
   }
 
   /** The first matches, as a user sees them now. */
-  read(replica: GuardedReplica, count: number): Steps<readonly StoredDocument[]> {
+  read(replica: GuardedReplica, count: number, hold: Hold): Steps<readonly StoredDocument[]> {
     const { condition } = this;
     const { definitions, definition, where, rest, shape } = this.set.query;
     return replica.read(function* (reader) {
       const { filter } = rest ?? (yield* followedFilter(definition, where, { definitions, reader }));
       const request = { collection: definition.name, filter: both(condition, filter), order: shape.order };
-      const page = yield* reader.page({ ...request, first: count });
+      const page = yield* reader.page({ ...request, first: count, hold });
       return page.documents;
     });
   }

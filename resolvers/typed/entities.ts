@@ -44,7 +44,9 @@ export function entitiesOf(collections: readonly CollectionDefinition[]) {
       );
     const find = (given: unknown, place: number): TypedDocument | undefined => {
       const { definition, id } = check(given, place);
-      return isId(id) ? typedDocument(definition, context.reader.get(definition.name, id)) : undefined;
+      const document = isId(id) ? context.reader.get(definition.name, id) : undefined;
+      if (document !== undefined) context.memory.hold(document);
+      return typedDocument(definition, document);
     };
     return context.turns.run(mapped(args.representations, find, documentsAtOnce));
   };

@@ -44,7 +44,7 @@ const inTurns = async <Result>(context: Context, read: Steps<Result>): Promise<R
 const reader = (context: Context) => ({
   get: (collection: string, id: string) => getDocument(context, collection, id),
   find: (collection: string, query?: ResolverQuery) =>
-    handled(inTurns(context, findDocuments(context, collection, query))),
+    handled(context.memory.amongFinds(() => context.turns.run(findDocuments(context, collection, query)))),
   count: (collection: string, query?: TypedQueryArguments) =>
     handled(inTurns(context, countDocuments(context, collection, query))),
 });

@@ -55,8 +55,10 @@ export function shownValue(
     case 'setOf': {
       if (!Array.isArray(value)) return null;
       context.memory.retain(value.length * memoryOf.scalar, document);
-      if (field.of.kind === 'reference') context.memory.retainBehindSet(value.length);
-      const items = value.map((item: Value) => shownValue(field.of, item, document, context));
+      const items =
+        field.of.kind === 'reference'
+          ? documentsOf(field.of.to, value, context)
+          : value.map((item: Value) => shownValue(field.of, item, document, context));
       // A set of references shows the documents that exist, and that the reader sees.
       return field.kind === 'setOf' ? items.filter((item) => item !== null) : items;
     }
@@ -75,6 +77,15 @@ function documentOf(collection: string, id: string, { definitions, reader }: Sha
   const definition = definitions.get(collection);
   const document = reader.target(collection, id);
   return (definition && typedDocument(definition, document)) ?? null;
+}
+
+function documentsOf(collection: string, ids: readonly Value[], context: SharedContext): (TypedDocument | null)[] {
+  context.memory.retainBehindSet(ids.length);
+  return ids.map((id) => {
+    const typed = typeof id === 'string' ? documentOf(collection, id, context) : null;
+    if (typed !== null) context.memory.hold(typed.document);
+    return typed;
+  });
 }
 
 /** The value, with null in place of each member that does not fit. */

@@ -6,15 +6,17 @@
  */
 
 import { liveLimits } from '../../../common/limits/live-queries.ts';
+import { memoryLimits } from '../../../common/limits/memory.ts';
+import { knownBytesOf } from '../../crdt/memory.ts';
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
 import { compileFilter, compileMasks, type Predicate } from '../filters/filter.ts';
 import { masksOver } from '../filters/masks.ts';
 import { compilePrecedes, type Precedes, sortDocuments } from '../filters/order.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { costOfMatching, countMatches } from '../plans/matching.ts';
+import { type Batches, costOfMatching, countMatches } from '../plans/matching.ts';
 import { awaitIndexes } from '../plans/needed-index.ts';
 import { inOrder, orderedPlan, orderedPlannerFor, sortedMatches } from '../plans/ordered-plan.ts';
-import type { StoredDocument } from '../stored-document.ts';
+import type { Hold, StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 import { DocumentList } from './document-list.ts';
 import type { FirstVersion } from './missed-changes.ts';
@@ -26,10 +28,14 @@ interface Window {
   readonly total: number | undefined;
 }
 
+type Room = Pick<FirstVersion, 'most' | 'hold'>;
+
+const anyRoom: Room = { most: Number.POSITIVE_INFINITY };
+
 export class Matches {
   readonly #definition: LiveQueryDefinition;
   readonly #reader: DocumentReader;
-  /** How many matches past `first` a window has when it is read. */
+  /** How many matches past `first` a window has when it is read, unless they are large. */
   readonly #slack: number;
   readonly #isMatch: Predicate;
   readonly #precedes: Precedes;
@@ -51,10 +57,11 @@ export class Matches {
     definition: LiveQueryDefinition,
     reader: DocumentReader,
     slack: number,
-    { reader: first, missed, most, hasReaders }: FirstVersion,
+    version: FirstVersion,
   ): Steps<Matches> {
+    const { missed, hasReaders } = version;
     const matches = new Matches(definition, reader, slack);
-    yield* matches.#readFirst(first, most);
+    yield* matches.#readFirst(version.reader, version);
     if (matches.#isCount && !matches.#isIndexed && !hasReaders) checkMatches(definition, matches.#total);
     const last = yield* missed.take((changes) => matches.#edit(changes));
     // Only now it may read more matches, because the reader shows all of these changes.
@@ -79,7 +86,7 @@ export class Matches {
   /** @returns the lowest index at which a document left or entered; infinite if none did */
   apply(changes: Iterable<DocumentChange>): number {
     const lowest = this.#edit(changes);
-    if (this.#end !== undefined && this.#list.length < this.#first) this.#readNow(this.#first + this.#slack);
+    if (this.#end !== undefined && this.#list.length < this.#first) this.#readNow(this.#first, this.#slack);
     if (this.#isIndexed && this.#list.length > this.#first + 2 * this.#slack) this.#cut(this.#first + this.#slack);
     return lowest;
   }
@@ -94,7 +101,7 @@ export class Matches {
       const now = changes.filter(isLeaving).length;
       if (now === leaving) break;
       leaving = now;
-      former.#readNow(this.#first + leaving);
+      former.#readNow(this.#first + leaving, 0);
     }
     former.#edit(changes.map((change) => ({ ...change, before: change.after, after: change.before })));
     return former.result();
@@ -133,35 +140,37 @@ export class Matches {
     return Math.max(1, this.#definition.first ?? Number.POSITIVE_INFINITY);
   }
 
-  #readNow(wanted: number): void {
-    atOnce(this.#read(this.#reader, wanted, Number.POSITIVE_INFINITY));
+  #readNow(needed: number, slack: number): void {
+    atOnce(this.#read(this.#reader, needed, slack, anyRoom));
   }
 
-  *#readFirst(reader: DocumentReader, most: number): Steps<void> {
+  *#readFirst(reader: DocumentReader, room: Room): Steps<void> {
     const { collection, filter, isCounted } = this.#definition;
     if (this.#isCount) {
       yield* awaitIndexes(reader, collection, filter);
       this.#isIndexed = costOfMatching(reader, collection, filter).isExact;
     }
-    const total = this.#isCount ? undefined : yield* this.#read(reader, this.#first + this.#slack, most);
+    const total = this.#isCount ? undefined : yield* this.#read(reader, this.#first, this.#slack, room);
     if (total !== undefined) this.#total = total;
     else if (this.#isCount || isCounted !== false) this.#total = yield* countMatches(reader, collection, filter);
   }
 
   /**
-   * Adds matches that come next, so that there are `wanted`; or all, at most `most`, if no index gives a window.
+   * Adds matches that come next, so that there are `needed` and some slack; or all, if no index gives a window.
    * @returns the number of all matches, if this has shown it
    */
-  *#read(reader: DocumentReader, wanted: number, most: number): Steps<number | undefined> {
+  *#read(reader: DocumentReader, needed: number, slack: number, { most, hold }: Room): Steps<number | undefined> {
     const { collection, filter, order, hidden = [], masks = [] } = this.#definition;
     const { length } = this.#list;
-    if (length >= wanted) return undefined;
+    if (length >= needed + slack) return undefined;
     // An index is sorted by unmasked values, so it cannot serve an order by a masked field. All matches are then read
     // at once.
     const isMasked = order.some(({ path }) => masksOver(masks, [path]).length > 0);
-    const window = wanted < Number.POSITIVE_INFINITY && !isMasked ? yield* this.#window(reader, wanted) : undefined;
+    const window =
+      needed < Number.POSITIVE_INFINITY && !isMasked ? yield* this.#window(reader, needed, slack, hold) : undefined;
     const next =
-      window?.next ?? (yield* sortedMatches(reader, collection, filter, isMasked ? [] : order, most)).slice(length);
+      window?.next ??
+      (yield* sortedMatches(reader, collection, filter, isMasked ? [] : order, most, hold)).slice(length);
     const parts = hidden.length + masks.length === 0 ? next : yield* mapped(next, this.#shown);
     const shown = isMasked ? yield* sortDocuments(parts, order) : parts;
     if (length === 0) this.#list = new CountedList(shown);
@@ -173,10 +182,11 @@ export class Matches {
   }
 
   /**
-   * Reads from an index the matches that the list lacks of the first `wanted`. Returns undefined if no index serves.
+   * Reads from an index the matches that the list lacks, up to the end of the slack. Returns undefined if no index serves.
    * Ranges that also contain other documents serve too, if refilling the window in one turn is bounded.
    */
-  *#window(reader: DocumentReader, wanted: number): Steps<Window | undefined> {
+  *#window(reader: DocumentReader, needed: number, slack: number, hold: Hold | undefined): Steps<Window | undefined> {
+    const wanted = needed + slack;
     const { collection, filter, order } = this.#definition;
     const plan = orderedPlan(yield* orderedPlannerFor(reader, collection, filter, order, wanted), order, wanted);
     if (plan === undefined) return undefined;
@@ -189,12 +199,8 @@ export class Matches {
     if (!isExact && (entries === 0 || mostRead() > liveLimits.liveDocuments)) return undefined;
     // Only exact ranges tell at which place the list ends.
     const from = isExact ? this.#list.length : 0;
-    const found: StoredDocument[] = [];
-    for (const documents of inOrder(plan, [from, to], wanted - from)) {
-      for (const document of documents) found.push(document);
-      yield;
-    }
-    const isFull = from + found.length === wanted;
+    const { found, isCut } = yield* gather(inOrder(plan, [from, to], wanted - from), needed - from, hold);
+    const isFull = isCut || from + found.length === wanted;
     if (!isFull && to < entries) return undefined;
     plan.planner.note(plan.ranges, order);
     const next = found.slice(this.#list.length - from);
@@ -242,4 +248,24 @@ export class Matches {
   #placeOf(document: StoredDocument): number {
     return this.#list.countWhile(this.#precedes(document));
   }
+}
+
+/** Takes the needed documents, and further ones until these take too much memory. */
+function* gather(
+  batches: Batches,
+  needed: number,
+  hold: Hold | undefined,
+): Steps<{ readonly found: readonly StoredDocument[]; readonly isCut: boolean }> {
+  const found: StoredDocument[] = [];
+  let slackBytes = 0;
+  for (const documents of batches) {
+    for (const document of documents) {
+      if (found.length < needed) hold?.(document);
+      else slackBytes += knownBytesOf(document.state);
+      if (slackBytes > memoryLimits.readAheadBytes) return { found, isCut: true };
+      found.push(document);
+    }
+    yield;
+  }
+  return { found, isCut: false };
 }

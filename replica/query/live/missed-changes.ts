@@ -1,6 +1,7 @@
 /** The changes since a version that is still being read: one per document, from its state then to its present one. */
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
+import type { Hold } from '../stored-document.ts';
 import type { DocumentChange } from './result-change.ts';
 
 /** What a live query reads first. */
@@ -11,6 +12,8 @@ export interface FirstVersion {
   readonly missed: MissedChanges;
   /** How many documents may be in memory. */
   readonly most: number;
+  /** Counts what they take there. Without it, they may take any room. */
+  readonly hold?: Hold;
   /** Whether it is read again for its readers. Then no limit refuses it: they learn its size as after a change. */
   readonly hasReaders?: boolean;
 }

@@ -12,9 +12,11 @@
  */
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
+import { documentRoom } from '../document-room.ts';
 import { spellFilter, spellOutline } from '../filters/spelling.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { readObserver } from '../indexes/read-observer.ts';
+import type { Hold } from '../stored-document.ts';
 import type { DocumentList } from './document-list.ts';
 import { type FirstVersion, MissedChanges } from './missed-changes.ts';
 import { QueryIndex } from './query-index.ts';
@@ -198,7 +200,12 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     try {
       using view = openView();
       this.#index.add(missed, collection, filter);
-      const steps = this.#read(key, definition, { reader: view, missed, most: liveLimits.liveDocuments });
+      const steps = this.#read(key, definition, {
+        reader: view,
+        missed,
+        most: liveLimits.liveDocuments,
+        hold: liveRoom(),
+      });
       // Nobody tells it what differs in a state that replaces this one, so `prepare` begins again then.
       for (const begun = this.#replacements; begun === this.#replacements && !steps.next().done;) yield;
     } finally {
@@ -214,7 +221,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
   }
 
   #readNow(definition: Definition): LiveQuery<Result, Change> {
-    const first = { ...presentOf(this.#reader), most: definition.most ?? Number.POSITIVE_INFINITY };
+    const first = { ...presentOf(this.#reader), most: definition.most ?? Number.POSITIVE_INFINITY, hold: liveRoom() };
     return this.#similar.derive(definition) ?? atOnce(this.#kind.read(definition, first));
   }
 
@@ -230,6 +237,9 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     return shared;
   }
 }
+
+const liveRoom = (): Hold =>
+  documentRoom('a live query', 'filter more narrowly, or give a small `first` and an order that an index has');
 
 /** Nothing changes while the present version is read in one turn. */
 const presentOf = (reader: DocumentReader): FirstVersion => ({

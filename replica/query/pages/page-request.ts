@@ -4,7 +4,7 @@ import { BadUserInputError } from '../../../common/errors.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { Filter, Mask } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
-import type { StoredDocument } from '../stored-document.ts';
+import type { Hold, StoredDocument } from '../stored-document.ts';
 import { type Cursor, completeCursor, decodeCursor } from './cursor.ts';
 
 export interface PageRequest {
@@ -21,9 +21,6 @@ export interface PageRequest {
   readonly offset?: number | undefined;
   readonly hold?: Hold | undefined;
 }
-
-/** Learns of each document as it is gathered for a page, and throws if there is no room for it. */
-export type Hold = (document: StoredDocument) => void;
 
 /** What is beside `documents` may cost more than they do, so it is computed when it is asked for. */
 export interface Page {

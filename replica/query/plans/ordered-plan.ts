@@ -9,7 +9,7 @@ import { type OrderField, sortDocuments } from '../filters/order.ts';
 import { selectionOf } from '../filters/selection.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { selected } from '../indexes/scan.ts';
-import type { StoredDocument } from '../stored-document.ts';
+import type { Hold, StoredDocument } from '../stored-document.ts';
 import { Batch } from './batch.ts';
 import { listedIds } from './conditions.ts';
 import { type IndexFit, withLists } from './index-fit.ts';
@@ -209,6 +209,7 @@ export function* sortedMatches(
   filter: Filter | undefined,
   order: readonly OrderField[],
   most = Number.POSITIVE_INFINITY,
+  hold?: Hold,
 ): Steps<readonly StoredDocument[]> {
   const planner = yield* orderedPlannerFor(reader, collection, filter, order, Number.POSITIVE_INFINITY);
   const plan = orderedPlan(planner, order, Number.POSITIVE_INFINITY);
@@ -218,7 +219,10 @@ export function* sortedMatches(
     ? inOrder(plan, [0, plan.entries.length], Number.POSITIVE_INFINITY)
     : matchesBy(planner, planner.search(undefined, order));
   for (const matches of batches) {
-    for (const document of matches) documents.push(document);
+    for (const document of matches) {
+      hold?.(document);
+      documents.push(document);
+    }
     if (documents.length > most) throw tooManyMatches(most);
     yield;
   }
