@@ -19,6 +19,9 @@ const { scaled } = await import('./test/seed.ts');
 // The usual temporary folder of macOS lies behind a link, and tests compare the paths that a server prints.
 if (process.platform === 'darwin') process.env.TMPDIR = '/private/tmp';
 
+// Tests start thousands of servers and commands, each of which would spend a third of its start on compiling.
+process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/node');
+
 /** A test that starts another program fails with ENOENT, even on a machine that has it. */
 const onlyNode = { PATH: '/only-node' };
 
