@@ -30,7 +30,7 @@ describe('tideline watch', () => {
     const command = `node scripts/cli.js watch notes --where '{"nothing":1}' --url ${server.url}`;
     await using terminal = openTerminal(command, { cwd: root, env: { NO_COLOR: '1' } });
 
-    await terminal.said(/"nothing" is not defined/);
+    await terminal.said(/unknown field "nothing"/);
     expect(await terminal.ended).toBe(1);
     expect(terminal.output).not.toContain('is away');
   });

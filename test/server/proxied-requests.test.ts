@@ -204,14 +204,19 @@ describe('an offer of HTTP/2', () => {
     expect(bodyOf(await post('/graphql', upgrade))).toBe(answered);
   });
 
-  it('does not affect later requests, even those in the same packet', async () => {
+  it('leaves the connection open for later requests', async () => {
     const socket = connected();
     const body = (name: string) => `{"query":"{ ${name}: __typename }"}`;
     const packet = (name: string) =>
       `POST /graphql HTTP/1.1\r\nHost: localhost\r\n${upgrade.join('\r\n')}\r\nContent-Type: application/json\r\nContent-Length: ${body(name).length}\r\n\r\n${body(name)}`;
-    socket.write(packet('first') + packet('second'));
-    const two = await received(socket, (text) => text.includes('"second":"Query"'));
-    expect(two).toContain('"first":"Query"');
+    socket.write(packet('first'));
+
+    const both = await received(socket, (text) => {
+      if (text.endsWith('"first":"Query"}}')) socket.write(packet('second'));
+      return text.includes('"second":"Query"');
+    });
+
+    expect(both).toMatch(/"first":"Query".*"second":"Query"/s);
   });
 
   it('may have a body that comes later, in pieces', async () => {

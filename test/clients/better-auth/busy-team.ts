@@ -49,7 +49,8 @@ export const busyCollections = (keptTask?: string) => ({
   ),
 });
 
-export const busyDefinitions = (keptTask?: string) => defineCollections(busyCollections(keptTask));
+export const busyDefinitions = (keptTask?: string) =>
+  defineCollections(busyCollections(keptTask), { api: { generic: true } });
 
 type Row = { readonly _id: string } & Readonly<Record<string, string>>;
 

@@ -54,7 +54,7 @@ export function release({ defaults: given, index = true, nonNull = true }: Relea
   return t.defineCollections(
     { teams, members, tasks },
     {
-      api: { nonNull },
+      api: { nonNull, generic: true },
       history: { days: 1 },
       extend(builder, { reader }) {
         builder.queryField('usual', (field) =>

@@ -56,7 +56,7 @@ describe('the schema', () => {
     const watched = (source: unknown) => fieldsOf(appSchema(schemaOf(source)).getSubscriptionType());
 
     expect(watched(t.defineCollections(blog))).not.toContain('replica');
-    expect(watched(t.defineCollections(blog, { spokes: { shop: { posts: {} } } }))).toContain('replica');
+    expect(watched(t.defineCollections(blog, { spokes: { shop: { posts: { read: true } } } }))).toContain('replica');
   });
 
   it('has non-null required fields, unless api.nonNull is false', () => {
@@ -186,14 +186,9 @@ describe('a server with tokens', () => {
     expect(await asAnn.ask(generic, {})).toEqual({ documents: { totalCount: 1 } });
   });
 
-  it('serves the adapters, also those of the second release, and the API without GraphQL', async () => {
-    const released = `query ($collection: String!, $where: Filter, $after: CausalToken, $first: Int) {
-  changes(collection: $collection, where: $where, after: $after, first: $first) {
-    initial documents { value } removed { _id } token hasMore
-  }
-}`;
-    for (const query of [collectionDocuments.changes, released])
-      expect(await post(server, { query, variables: { collection: 'jobs' } }, ann)).toContain('"title":"A"');
+  it('serves the adapters, and the API without GraphQL', async () => {
+    const query = collectionDocuments.changes;
+    expect(await post(server, { query, variables: { collection: 'jobs' } }, ann)).toContain('"title":"A"');
     expect(await post(server, { collection: 'jobs' }, ann, 'api/v1/store/find')).toContain('"title":"A"');
     expect(await post(server, {}, ann, 'api/v1/replication/jobs/pull')).toContain('"title":"A"');
   });

@@ -43,7 +43,7 @@ it('continues the trace of a client through each transport, by the conventions f
       'graphql.operation.type': 'query',
       'graphql.operation.name': 'List',
       'graphql.document':
-        'query List($first: Int = ?) { issues(first: $first, where: {title: {eq: ?}}) { totalCount } }',
+        'query List($first: Int = ?) { issues(first: $first, where: { title: { eq: ? } }) { totalCount } }',
     },
   });
   expect(collector.tree(socket.id)).toContain('mutation > commit > append at a');

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { command } from '../../../cli/commands/migrate.ts';
 import type { Client } from '../../../clients/client/api/types.ts';
+import { collectionDocuments } from '../../../clients/connection/collection-documents.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../../clients/adapters/members.ts';
 import { Device, newMember } from '../../clients/device/site.ts';
@@ -171,12 +172,9 @@ describe.each(['command', 'no command'])('after a deploy and %s', (way) => {
       job: { tariff: 'usual' },
       check: { state: 'open' },
     });
-    const seen = await replica(a).ask(
-      '{ document(collection: "jobs", id: "created") { value } }',
-      {},
-      bearer(ann.token),
-    );
-    expect(Object(seen.data).document.value).not.toHaveProperty('tariff');
+    const seen = await replica(a).ask(collectionDocuments.changes, { collection: 'jobs' }, bearer(ann.token));
+    expect(JSON.stringify(seen.data)).toContain('"_id":"created"');
+    expect(JSON.stringify(seen.data)).not.toContain('tariff');
   });
 
   it('the old app goes on creating jobs without the required field', async () => {

@@ -28,7 +28,8 @@ it("sends the headers of urql's mutation that only the server runs, and warns of
   await client.synced();
 
   await mutate('remove(collection: "notes", id: "none")', 'direct');
-  expect(warn).not.toHaveBeenCalled();
+  expect(warn.mock.calls).toEqual([[expect.not.stringContaining('x-proof')]]);
+  warn.mockClear();
   await mutate('removeNote(id: "none")', 'queued');
   await client.synced();
   await client.close();
