@@ -1,5 +1,5 @@
 /** The app's own cache, which stands before the device client. */
-import { type Client, formatDocument, makeOperation, type Operation } from '@urql/core';
+import { type Client, formatDocument, makeOperation, type Operation, type OperationResult } from '@urql/core';
 import { pipe, subscribe } from 'wonka';
 import type { Result } from '../client/api/types.ts';
 
@@ -18,7 +18,7 @@ export function cacheBefore({ context }: Operation): CacheKind {
 export function onCacheHit(
   urql: Client,
   hasArrived: (key: number) => boolean,
-  listener: (operation: Operation, data: Result['data']) => void,
+  listener: (operation: Operation, cached: Result) => void,
 ): void {
   const begunByKey = new Map<number, Operation>();
 
@@ -28,8 +28,9 @@ export function onCacheHit(
     if (operation === undefined || hasArrived(key)) return;
     const { query, variables, context } = operation;
     // A query that is still on its way, as through `authExchange`, has no data.
-    const data = urql.readQuery(query, variables, { ...context, requestPolicy: 'cache-only' })?.data;
-    if (data) listener(makeOperation('query', { ...operation, query: formatDocument(query) }, context), data);
+    const cached = urql.readQuery(query, variables, { ...context, requestPolicy: 'cache-only' });
+    if (!cached?.data) return;
+    listener(makeOperation('query', { ...operation, query: formatDocument(query) }, context), cachedResult(cached));
   }
 
   pipe(
@@ -42,4 +43,10 @@ export function onCacheHit(
       queueMicrotask(() => look(key));
     }),
   );
+}
+
+/** The document cache keeps a result's errors. Without them, a null for a missing value would pass for a real one. */
+function cachedResult({ data, error }: OperationResult): Result {
+  const errors = error?.graphQLErrors.map(({ message, path = [], extensions }) => ({ message, path, extensions }));
+  return { data, ...(errors && { errors }), extensions: { source: 'server' } };
 }

@@ -82,9 +82,9 @@ export class Queries {
   }
 
   /** Keeps a query live that the app's cache has answered. */
-  adopt(operation: Operation, data: Result['data']): void {
+  adopt(operation: Operation, cached: Result): void {
     const query = this.#mount(operation);
-    query.known = { data, extensions: { source: 'server' } };
+    query.known = cached;
     if (!query.isWatched) query.page.start();
   }
 

@@ -31,7 +31,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     onCacheHit(
       urql,
       (key) => queries.isMounted(key),
-      (operation, data) => queries.adopt(operation, data),
+      (operation, cached) => queries.adopt(operation, cached),
     );
 
     async function mutate(operation: Operation): Promise<void> {
