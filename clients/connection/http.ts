@@ -72,11 +72,14 @@ export function authorizationOf(accessToken: string | undefined): Record<string,
   return { authorization: isCookieAuthorization(accessToken) ? accessToken : `Bearer ${accessToken}` };
 }
 
-/** The client passes its headers as plain objects. */
+/** The client passes its headers as plain objects. A probe has none, and stays short, as it repeats on slow lines. */
 export const namingProtocol =
   (fetch: Fetch): Fetch =>
   (url, init) =>
-    fetch(url, { ...init, headers: withProtocol(Object.fromEntries(Object.entries(init.headers ?? {}))) });
+    fetch(
+      url,
+      init.headers ? { ...init, headers: withProtocol(Object.fromEntries(Object.entries(init.headers))) } : init,
+    );
 
 export function post({ fetch, url, body, accessToken, headers, signal }: Post): Promise<Response> {
   return fetch(url.href, {
