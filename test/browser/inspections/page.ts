@@ -88,3 +88,6 @@ export async function review(page: Page, name: string): Promise<void> {
     await picture(page, `inspections-${name}-${colorScheme}`);
   }
 }
+
+/** Those of the boiler's job in the example's seed data. */
+export const checks = ['Flue is clear', 'Pressure is 1 to 2 bar', 'Safety valve opens', 'Safety label is legible'];
