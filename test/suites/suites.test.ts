@@ -6,8 +6,8 @@ import configuration from '../../vitest.config.ts';
 import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
 import { watchProcess } from './process-state.ts';
 import { alwaysQuick, reachedFrom, sortIntoSuites } from './suites.ts';
-import { alwaysInAll, tiersOf } from './tiers.ts';
-import { longestFirst, timesIn } from './times.ts';
+import { alwaysInAll, budgetSeconds, tiersOf } from './tiers.ts';
+import { longestFirst, secondsOf, timesIn } from './times.ts';
 
 describe('a test file', () => {
   const helpers = [
@@ -116,6 +116,11 @@ describe('the suites of this repository', () => {
     const filters = /^core_tests=\(([^)]*)\)/m.exec(script)?.[1]?.match(/test\/\S+/g);
     const paths = [...suites].flatMap(([path, { tiers }]) => (tiers.includes('all') ? path : []));
     expect(filters?.concat(alwaysInAll).filter((filter) => !paths.some((path) => path.startsWith(filter)))).toEqual([]);
+  });
+
+  it('keep the recorded times of `all` within its budget', () => {
+    const seconds = [...suites].flatMap(([path, { tiers }]) => (tiers.includes('all') ? secondsOf(path) : []));
+    expect(seconds.reduce((sum, one) => sum + one)).toBeLessThanOrEqual(budgetSeconds);
   });
 
   describe('that need only Node', () => {

@@ -1,16 +1,29 @@
-/** Divides the test files between `.ci/run all`, which should take 25 minutes at most, and `.ci/run release`. */
+/** Divides the test files between `.ci/run all`, which takes at most 25 minutes, and `.ci/run release`. */
 import { secondsOf } from './times.ts';
 
 export type Tier = 'all' | 'release';
 
 /** A file that took so long waits for the release tier. */
-const longSeconds = 20;
+const longSeconds = 8;
+
+/**
+ * What the recorded times of `all` may add up to. Three workers on two processors get through so much in twenty
+ * minutes, and the installations and checks take the other five.
+ */
+export const budgetSeconds = 3_200;
 
 /** `all` runs the files whose paths begin like this whatever they take, so that it has each kind of evidence. */
 export const alwaysInAll: readonly string[] = [
   // The data of all releases, and the programs of the last one
-  'test/releases/',
-  'test/clients/adapters/released-chromium.test.ts',
+  'test/releases/data.test.ts',
+  'test/releases/defaults.test.ts',
+  'test/releases/jobs.test.ts',
+  'test/releases/shops.test.ts',
+  'test/releases/till.test.ts',
+  'test/releases/counters.test.ts',
+  'test/releases/devices.test.ts',
+  'test/releases/programs.test.ts',
+  'test/releases/tabs.test.ts',
   'test/browser/tracker/upgrade.test.ts',
   // Simulations, and the main property tests
   'test/simulation/',
@@ -18,6 +31,10 @@ export const alwaysInAll: readonly string[] = [
   'test/access/merged-worlds.test.ts',
   'test/device/like-the-server.test.ts',
   'test/replica/crdt/convergence.test.ts',
+  // Real Redis
+  'test/replica/log/',
+  'test/replica/redis',
+  'test/uploads/redis.test.ts',
   // Real processes that fail
   'test/chaos/chaos.test.ts',
   'test/server/limits/survival.test.ts',
