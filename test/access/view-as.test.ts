@@ -35,11 +35,14 @@ const team = (id: string) =>
     )}
     ${put('issues', `{ _id: "${id} 1", workspace: "${id}", title: "One", budget: 5, createdBy: "ann" }`)}`);
 
+/** The admin can view the generic API as anybody, so real tokens need it too for a comparison. */
+const definitions = teamDefinitions.replace(/\);$/, ', { api: { generic: true } });');
+
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tideline-view-as-'));
   site = await openClosedSite();
-  a = await site.open('a', teamDefinitions);
-  b = await site.open('b', teamDefinitions, { AUDIT_LOG: join(folder, 'audit.log') });
+  a = await site.open('a', definitions);
+  b = await site.open('b', definitions, { AUDIT_LOG: join(folder, 'audit.log') });
   await shared(put('users', ['ann', 'bob', 'cy'].map((id) => `{ _id: "${id}", email: "${id}@example.com" }`).join()));
   await team('acme');
 });

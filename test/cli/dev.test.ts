@@ -109,9 +109,9 @@ describe('changes of a schema', () => {
       '+ Color.GREEN',
       '+ input New',
       '+ New.f: ID',
-      'breaks clients that use it: Query.d was removed.',
-      'breaks clients that use it: Query.a changed type from Int to Float.',
-      'breaks clients that use it: A required arg e on Query.b was added.',
+      'breaks clients that use it: Field Query.d was removed.',
+      'breaks clients that use it: Field Query.a changed type from Int to Float.',
+      'breaks clients that use it: A required argument Query.b(e:) was added.',
     ]);
     expect(schemaChanges(before, before)).toEqual([]);
   });

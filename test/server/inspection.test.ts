@@ -152,7 +152,7 @@ describe('an inspection', () => {
 
   it('may watch a few transactions a second, which end with the newest', async () => {
     const timers = new SkippingClock(new Date().toISOString());
-    const site = await openSite(sources, {}, { timers });
+    const site = await openSite(defineCollections(sources, { api: { generic: true } }), {}, { timers });
     const follow = (who: Record<string, string>, args: string) =>
       socketTo(site, who).iterate({ query: `subscription { transactions(${args}) { changes { _id } } }` });
     const events = follow(admin, 'perSecond: 2');

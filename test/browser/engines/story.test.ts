@@ -159,7 +159,7 @@ describe.each([
     await reload(gateway.port);
     await tab.call('synced');
 
-    await onDevice(tab, vote(8));
+    expect(await tab.call('execute', vote(8))).not.toHaveProperty('errors');
     await tab.call('synced');
     await asAdmin(server, vote(16));
 

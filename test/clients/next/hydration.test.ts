@@ -90,10 +90,10 @@ async function open(options: Partial<ClientOptions>) {
 
 const withRows: Record<string, Partial<ClientOptions>> = {
   scopes: { sync: [{ collection: 'chats' }, { collection: 'messages' }] },
-  autoSync: { autoSync: true },
+  'default settings': {},
 };
 
-describe.each(Object.entries({ ...withRows, 'default settings': {} }))('With %s, a page', (_, options) => {
+describe.each(Object.entries({ ...withRows, 'no rows': { autoSync: false } }))('With %s, a page', (_, options) => {
   it.each(['online', 'offline'])('keeps fresh HTML over an older device %s, and becomes live', async (line) => {
     const { world, device, render, openPage, write } = await open(options);
     await write('add', 11);
@@ -277,18 +277,21 @@ describe.each(Object.entries(withRows))('With %s, a device', (_, options) => {
   });
 });
 
-it('W8: a write to a rendered row keeps an edit that the page has not shown', async () => {
-  const { world, site, device, render, openPage } = await open({});
+it.each([{}, { autoSync: false }])('W8: a write to a rendered row keeps an unseen edit, with %j', async (options) => {
+  const { world, site, device, render, openPage } = await open(options);
   const setText = (text: string) =>
     `mutation { upsertMessage(message: { _id: "m9", text: "${text}" }) { __typename } }`;
   await asAdmin(site.at(0), setText('rendered'));
   const html = await render(documentOf('{ message(id: "m9") { id text } }'));
   const page = openPage();
   await page.receive(html, documentOf('{ message(id: "m9") { id text } }'));
-  await asAdmin(site.at(0), setText('unseen'));
+  // A device that keeps the row would show the edit. One without rows learns only of its version.
+  const keepsRow = options.autoSync !== false;
+  if (!keepsRow) await asAdmin(site.at(0), setText('unseen'));
   await page.client.synced();
-
   device.goOffline();
+  if (keepsRow) await asAdmin(site.at(0), setText('unseen'));
+
   await page.client.execute(setText('Ann'));
   device.goOnline();
   await world.settled();

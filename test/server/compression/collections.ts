@@ -39,6 +39,7 @@ export default defineCollections(
     ),
   },
   {
+    api: { generic: true },
     extend(builder) {
       builder.objectField('Post', 'invitation', (t) => t.string({ resolve: () => 'open sesame' }));
     },

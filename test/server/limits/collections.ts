@@ -13,6 +13,7 @@ const fields = {
 export default defineCollections(
   { things: collection('Thing', fields, { search: ['title', 'topics'] }) },
   {
+    api: { generic: true },
     extend(builder, { transaction }) {
       const Line = builder.inputType('Line', { fields: (t) => ({ text: t.string() }) });
       builder.queryField('countLines', (t) =>
