@@ -78,7 +78,7 @@ export class Loop {
     // A newer save makes this load useless, and it is the only way out of code that never finishes loading.
     const loaded = await Promise.race([next.load(), this.#watcher.changed().then(() => undefined)]);
     if (loaded?.kind === 'loaded') {
-      this.#watcher.checkEnvFiles();
+      this.#watcher.checkFiles();
       const environment = environmentToServe(app, this.#pageUrl, loaded);
       this.#watcher.acceptEnvFiles();
       const outcome = await this.#servers.replace(next, { environment, consoleTicket: this.#consoleTicket });
@@ -88,7 +88,7 @@ export class Loop {
       void next.kill();
       if (loaded?.kind === 'failed') this.#onFailed(loaded);
     }
-    this.#watcher.checkEnvFiles();
+    this.#watcher.checkFiles();
     this.#servers.prepareSpare(environmentToLoad(await this.#readEnvironment(), this.#pageUrl));
   }
 

@@ -16,8 +16,10 @@ export class Watcher {
   readonly #changed = new Set<Part>();
   #wake = () => {};
   #app: FSWatcher | undefined;
-  /** `tideline dev` writes secrets into an env file itself, so only new content counts as a change there. */
-  #envTexts = new Map<string, string>();
+  /** The known content of the app's files, by path. */
+  #texts = new Map<string, string>();
+  /** `tideline dev` writes secrets into these itself, so only new content counts as a change there. */
+  #envFiles: readonly string[] = [];
 
   constructor() {
     watch(sourceFolders, { ignoreInitial: true })
@@ -28,30 +30,32 @@ export class Watcher {
   /** Replaces the watched files of the app. They need not exist yet. Resolves once their changes are noticed. */
   async follow(codeFiles: readonly string[], envFiles: readonly string[]): Promise<void> {
     const former = this.#app;
-    this.#envTexts = new Map(envFiles.map((path) => [path, textOf(path)]));
+    const files = [...codeFiles, ...envFiles];
+    this.#envFiles = envFiles;
+    this.#texts = new Map(files.map((path) => [path, textOf(path)]));
     // A path may be a large folder: Python's virtual environments are often called `.env`.
-    const app = watch([...codeFiles, ...envFiles], { ignoreInitial: true, depth: 0 })
+    const app = watch(files, { ignoreInitial: true, depth: 0 })
       .on('all', (_event, path) => {
-        if (codeFiles.includes(path) || this.#hasNewVariables(path)) this.#note('app');
+        if (codeFiles.includes(path) || this.#hasNewText(path)) this.#note('app');
       })
       .on('error', sayError);
     this.#app = app;
     await new Promise<void>((resolve) => app.once('ready', resolve));
     await former?.close();
-    this.checkEnvFiles();
+    this.checkFiles();
   }
 
   /**
    * Call this before `follow` or `acceptEnvFiles` during a restart. These take the files' present content as known, and
    * would so lose a save whose event has not arrived yet.
    */
-  checkEnvFiles(): void {
-    if ([...this.#envTexts.keys()].some((path) => this.#hasNewVariables(path))) this.#note('app');
+  checkFiles(): void {
+    if ([...this.#texts.keys()].some((path) => this.#hasNewText(path))) this.#note('app');
   }
 
   /** Takes the present content of the env files as known. */
   acceptEnvFiles(): void {
-    for (const path of this.#envTexts.keys()) this.#envTexts.set(path, textOf(path));
+    for (const path of this.#envFiles) this.#texts.set(path, textOf(path));
   }
 
   /** Resolves once there is a change that `takeChanges` has not returned. Only the last caller is woken. */
@@ -70,8 +74,8 @@ export class Watcher {
     return parts;
   }
 
-  #hasNewVariables(path: string): boolean {
-    return this.#envTexts.has(path) && this.#envTexts.get(path) !== textOf(path);
+  #hasNewText(path: string): boolean {
+    return this.#texts.has(path) && this.#texts.get(path) !== textOf(path);
   }
 
   #note(part: Part): void {
