@@ -175,7 +175,7 @@ describe('The built template', patient, () => {
     const answers: string[] = [];
     // A device falls back to other transports, so the rows alone would not show a broken bulk load.
     phone.context.on('response', (response) => {
-      if (response.request().headers().accept !== bulkType) return;
+      if (!response.request().headers().accept?.includes(bulkType)) return;
       answers.push(`${response.status()} ${response.headers()['content-type']}`);
     });
 

@@ -41,6 +41,7 @@ export default defineCollections(
     bans: collection('Ban', { reason: string() }),
   },
   {
+    api: { generic: true },
     history: { days: 30 },
     spokes: { shop: { users: ofStore, messages: { write: true } } },
     sinks: {
