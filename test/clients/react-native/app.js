@@ -9,9 +9,9 @@ import { useSyncStatus } from 'tideline/react';
 
 let client;
 let storage;
-const open = (url, token, isEncrypted) => {
+const open = (url, token, isEncrypted, options) => {
   if (isEncrypted) storage = encryptedStorage(storage, new Uint8Array(32).fill(7));
-  client = createClient({ url, storage, accessToken: () => token, sync: [{ collection: 'jobs' }] });
+  client = createClient({ url, storage, accessToken: () => token, sync: [{ collection: 'jobs' }], ...options });
 };
 
 globalThis.app = {
@@ -25,7 +25,8 @@ globalThis.app = {
   async openWith(url, token, entries, isEncrypted) {
     storage = memoryStorage();
     await storage.update([], () => new Map(JSON.parse(entries)));
-    open(url, token, isEncrypted);
+    // A mutation would wait a moment for the server, and the timers of old-hermes.js never end such a wait.
+    open(url, token, isEncrypted, { waitFor: 'device' });
   },
   entries: async () => JSON.stringify([...(await storage.read(''))]),
   synced: () => client.synced(),

@@ -37,7 +37,7 @@
         (bits) => digits[Number.parseInt(bits.padEnd(6, '0'), 2)],
       ),
     WebSocket: Object.assign(WebSocket, { CONNECTING: 0, OPEN: 1, CLOSING: 2, CLOSED: 3 }),
-    host: { request: () => Promise.reject(new TypeError('offline')) },
+    host: { request: () => new Promise(() => {}) },
     performance: { now: Date.now },
     queueMicrotask: (work) => void Promise.resolve().then(work),
     // Its timers do not wait, so only those count that would end at once.

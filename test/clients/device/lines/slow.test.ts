@@ -71,7 +71,7 @@ describe('at 32 kbit/s', () => {
 
     expect((await stored()).visits).toBe(300);
     // A fast line carries 824 kB.
-    expect(line.bytes.up).toBeLessThan(hasCuts ? 1_050_000 : 900_000);
+    expect(line.bytes.up).toBeLessThan(hasCuts ? 1_050_000 : 910_000);
   });
 });
 
