@@ -14,7 +14,7 @@ export interface KeptLoad {
 
 /** The rows as objects, as JSON, and as the compressor has left them. */
 export const memoryOf = (rows: readonly PlacedRow[]): number =>
-  rows.reduce((sum, { bytes }) => sum + 3 * bytes + 400, 0);
+  rows.reduce((sum, { bytes, documentBytes }) => sum + Math.max(bytes, documentBytes) + 2 * bytes + 400, 0);
 
 /** A user with more grants is found by so many of them. */
 const mostNamedIds = 8;

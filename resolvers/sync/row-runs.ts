@@ -15,6 +15,8 @@ export interface PlacedRow {
   readonly sent: SyncRow;
   /** The length of its JSON. */
   readonly bytes: number;
+  /** What a large document takes in memory, which can be many times that length. */
+  readonly documentBytes: number;
   /** Their records are read when the row is sent. */
   readonly attachments: readonly string[] | undefined;
 }

@@ -4,7 +4,7 @@ import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { fileFieldsOf } from '../../definitions/file-fields.ts';
 import { definedValueAt } from '../../definitions/stray-values.ts';
-import { sizeOfDocument } from '../../replica/crdt/memory.ts';
+import { knownBytesOf, sizeOfDocument } from '../../replica/crdt/memory.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { documentJson } from '../../replica/store/documents.ts';
 import { attachmentsIn } from '../../replica/values/value.ts';
@@ -92,7 +92,14 @@ function wholeRow(is: StoredDocument, definition: CollectionDefinition): Pick<Pl
 
 export function placedRow(is: StoredDocument, definition: CollectionDefinition, position: number): PlacedRow {
   const { sent, attachments } = wholeRow(is, definition);
-  return { position, id: is.id, sent, bytes: JSON.stringify(sent).length, attachments };
+  return {
+    position,
+    id: is.id,
+    sent,
+    bytes: JSON.stringify(sent).length,
+    documentBytes: knownBytesOf(is.state),
+    attachments,
+  };
 }
 
 function withRecords<Row extends object>(

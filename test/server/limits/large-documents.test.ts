@@ -48,16 +48,6 @@ async function eventsOf(query: string, isLast = (_data: unknown) => true) {
   return events;
 }
 
-// After the refusals below, their garbage would keep the server from taking on a sync for a while.
-it('sends all of them to a device', async () => {
-  const query = 'subscription { sync(scopes: [{ key: "a", collection: "rows" }]) { changes hasMore } }';
-
-  const events = await eventsOf(query, (data) => !Object(data).sync.hasMore);
-
-  const sent = JSON.stringify(events).match(/"_id":"\d+"/g);
-  expect(sent?.toSorted()).toEqual(ids.map((id) => `"_id":"${id}"`).toSorted());
-});
-
 it.each([
   ['a page in the order of an index', '{ rows { nodes { _id } } }'],
   ['a page that is sorted', '{ rows(orderBy: [{ title: ASC }]) { nodes { _id } } }'],
@@ -125,6 +115,16 @@ it('sends all of them as changes, in shorter pages', async () => {
     page = Object(await server.run(query, { after: page.token })).changes;
 
   expect(sent).toEqual(ids.map((_id) => ({ _id })));
+});
+
+it('sends all of them to a device', async () => {
+  const query = 'subscription { sync(scopes: [{ key: "a", collection: "rows" }]) { changes hasMore } }';
+
+  const events = await eventsOf(query, (data) => !Object(data).sync.hasMore);
+
+  expect(events.flatMap(({ errors }) => errors ?? [])).toEqual([]);
+  const sent = JSON.stringify(events).match(/"_id":"\d+"/g);
+  expect(sent?.toSorted()).toEqual(ids.map((id) => `"_id":"${id}"`).toSorted());
 });
 
 it('follows a reference to all of them in a filter', async () => {
