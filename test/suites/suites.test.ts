@@ -5,8 +5,8 @@ import packageFile from '../../package.json' with { type: 'json' };
 import configuration from '../../vitest.config.ts';
 import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
 import { watchProcess } from './process-state.ts';
-import { alwaysQuick, reachedFrom, sortIntoSuites } from './suites.ts';
-import { alwaysInAll, budgetSeconds, tiersOf } from './tiers.ts';
+import { reachedFrom, sortIntoSuites } from './suites.ts';
+import { alwaysInAll, alwaysQuick, budgetSeconds, tiersOf } from './tiers.ts';
 import { longestFirst, secondsOf, timesIn } from './times.ts';
 
 describe('a test file', () => {

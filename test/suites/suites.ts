@@ -1,6 +1,6 @@
 /** Sorts the test files into suites by what they need. vitest.config.ts makes projects of the suites. */
 import { importsOf, type SourceFile } from '../tidy/source-files.ts';
-import { type Tier, tiersOf } from './tiers.ts';
+import { alwaysQuick, type Tier, tiersOf } from './tiers.ts';
 import { secondsOf } from './times.ts';
 
 /** What a file needs. `npm test` runs `quick`. */
@@ -15,23 +15,6 @@ export interface Needs {
 
 /** A file that took so long is too slow for `npm test`. */
 const slowSeconds = 5;
-
-/** `npm test` runs these files whatever they take, so that it reaches each part of the product. */
-export const alwaysQuick: readonly string[] = [
-  'test/access/memberships.test.ts',
-  'test/cli/csv.test.ts',
-  'test/device/engine.test.ts',
-  'test/documents.test.ts',
-  'test/first-steps.test.ts',
-  'test/replica/crdt/specified.test.ts',
-  'test/server/sinks/handlers.test.ts',
-  'test/server/sites/scopes.test.ts',
-  'test/simulation/healing.test.ts',
-  'test/tidy.test.ts',
-  'test/together/earlier/requests.test.ts',
-  'test/together/erasure/feed.test.ts',
-  'test/uploads/http.test.ts',
-];
 
 /** Their tests need the packages of test/clients, or install packages. */
 const foldersWithPackages = /^test\/(clients|guide|package)\//;

@@ -12,8 +12,26 @@ const longSeconds = 8;
  */
 export const budgetSeconds = 3_200;
 
+/** `npm test` runs these files whatever they take, so that it reaches each part of the product. */
+export const alwaysQuick: readonly string[] = [
+  'test/access/memberships.test.ts',
+  'test/cli/csv.test.ts',
+  'test/device/engine.test.ts',
+  'test/documents.test.ts',
+  'test/first-steps.test.ts',
+  'test/replica/crdt/specified.test.ts',
+  'test/server/sinks/handlers.test.ts',
+  'test/server/sites/scopes.test.ts',
+  'test/simulation/healing.test.ts',
+  'test/tidy.test.ts',
+  'test/together/earlier/requests.test.ts',
+  'test/together/erasure/feed.test.ts',
+  'test/uploads/http.test.ts',
+];
+
 /** `all` runs the files whose paths begin like this whatever they take, so that it has each kind of evidence. */
 export const alwaysInAll: readonly string[] = [
+  ...alwaysQuick,
   // The data of all releases, and the programs of the last one
   'test/releases/data.test.ts',
   'test/releases/defaults.test.ts',

@@ -182,7 +182,7 @@ export class Matches {
   }
 
   /**
-   * Reads from an index the matches that the list lacks, up to the end of the slack. Returns undefined if no index serves.
+   * Reads from an index the needed matches that the list lacks, and the slack. Undefined if no index serves.
    * Ranges that also contain other documents serve too, if refilling the window in one turn is bounded.
    */
   *#window(reader: DocumentReader, needed: number, slack: number, hold: Hold | undefined): Steps<Window | undefined> {
