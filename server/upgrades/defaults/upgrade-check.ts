@@ -12,6 +12,7 @@ import { readsDefaults } from '../../../definitions/implied-defaults.ts';
 import { leavesOutIncomplete } from '../../../definitions/non-null.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
 import type { Store } from '../../../replica/store/store.ts';
+import { isSystemCollection } from '../../../replica/values/collections.ts';
 import { wait } from '../../jobs/waiting.ts';
 import { countChanged, countMissing } from './missing-values.ts';
 import { readByOwnCode } from './own-code.ts';
@@ -31,6 +32,12 @@ const problems = {
   checking: 'this server checks whether defaults would change who may access older documents',
   stopped: 'this server does not serve, because defaults would change who may access older documents: see its log',
 };
+
+/** A new site is checked too, which its developer need not hear of. */
+function hasDocuments(replica: Store['replica']): boolean {
+  using view = replica.read();
+  return [...view.collections()].some((name) => !isSystemCollection(name));
+}
 
 export class UpgradeCheck implements Disposable {
   readonly #options: UpgradeCheckOptions;
@@ -56,7 +63,7 @@ export class UpgradeCheck implements Disposable {
     const collections = () => (hasBeenNonNull(replica) ? [] : readByOwnCode(definitions));
     if (fields().length === 0 && collections().length === 0) return;
     this.#problem = problems.checking;
-    logger.info({}, `${problems.checking}, and is not ready before`);
+    if (hasDocuments(replica)) logger.info({}, `${problems.checking}, and is not ready before`);
     await this.#catchUp();
     const pause = (milliseconds: number) => this.#pause(milliseconds);
     const counting = { replica, sinks: definitions.sinks ?? [], pause };
