@@ -73,8 +73,9 @@ describe('Tideline embedded in', () => {
         });
         return await response.json();
       };
-      const count = () => ask('{ notes { totalCount } }');
-      await expect.poll(count, { timeout: 30_000 }).toEqual(showing({ notes: { totalCount: 0 } }));
+      // A starting server answers queries before it takes uploads.
+      await expect.poll(async () => (await fetch(`${url}/health/ready`)).status, { timeout: 30_000 }).toBe(200);
+      expect(await ask('{ notes { totalCount } }')).toEqual(showing({ notes: { totalCount: 0 } }));
 
       const events = subscribe(`${url}/graphql`);
       expect((await events.next()).value).toEqual(showing({ notes: { inserted: [] } }));
@@ -82,7 +83,8 @@ describe('Tideline embedded in', () => {
       const form = new FormData();
       form.set('file', new File(['a picture'], 'picture.txt', { type: 'text/plain' }));
       const uploaded = await fetch(`${url}/attachments`, { method: 'POST', body: form });
-      const { id, url: download } = await uploaded.json();
+      const { id, url: download, errors } = await uploaded.json();
+      expect(errors).toBeUndefined();
       expect(await (await fetch(new URL(download, url))).text()).toBe('a picture');
 
       const write =

@@ -74,11 +74,15 @@ export async function add(tab: Page, text: string): Promise<void> {
   await expect.poll(() => tab.getByLabel('New note').inputValue(), within).toBe('');
 }
 
-export const items = (tab: Page) => expect.poll(() => tab.locator('li').allTextContents(), within);
+type Polled<Value> = ReturnType<typeof expect.poll<Value>>;
 
-export const status = (tab: Page) => expect.poll(() => tab.getByRole('status').textContent(), within);
+export const items = (tab: Page): Polled<string[]> => expect.poll(() => tab.locator('li').allTextContents(), within);
 
-export const alert = (tab: Page) => expect.poll(() => tab.getByRole('alert').textContent(), within);
+export const status = (tab: Page): Polled<string | null> =>
+  expect.poll(() => tab.getByRole('status').textContent(), within);
+
+export const alert = (tab: Page): Polled<string | null> =>
+  expect.poll(() => tab.getByRole('alert').textContent(), within);
 
 export const build = () =>
   run('npx', ['vite', 'build'], { cwd: app.path, env: { ...process.env, NODE_ENV: 'production' } });
