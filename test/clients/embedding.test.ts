@@ -73,18 +73,18 @@ describe('Tideline embedded in', () => {
         });
         return await response.json();
       };
-      // A starting server answers queries before it takes uploads.
-      await expect.poll(async () => (await fetch(`${url}/health/ready`)).status, { timeout: 30_000 }).toBe(200);
-      expect(await ask('{ notes { totalCount } }')).toEqual(showing({ notes: { totalCount: 0 } }));
+      const count = () => ask('{ notes { totalCount } }');
+      await expect.poll(count, { timeout: 30_000 }).toEqual(showing({ notes: { totalCount: 0 } }));
 
       const events = subscribe(`${url}/graphql`);
       expect((await events.next()).value).toEqual(showing({ notes: { inserted: [] } }));
 
       const form = new FormData();
       form.set('file', new File(['a picture'], 'picture.txt', { type: 'text/plain' }));
-      const uploaded = await fetch(`${url}/attachments`, { method: 'POST', body: form });
-      const { id, url: download, errors } = await uploaded.json();
-      expect(errors).toBeUndefined();
+      const upload = async () => (await fetch(`${url}/attachments`, { method: 'POST', body: form })).json();
+      // A starting server answers queries before it takes uploads, and not every example mounts /health/ready.
+      await expect.poll(upload).toHaveProperty('id');
+      const { id, url: download } = await upload();
       expect(await (await fetch(new URL(download, url))).text()).toBe('a picture');
 
       const write =
