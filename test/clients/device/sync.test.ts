@@ -150,6 +150,8 @@ it('V5: appends the operations of a batch together, and repeats their answers', 
   const { ann, card } = await team();
   const batch = Array.from({ length: 64 }, (_, at) => queued(`k${at}`, { card }));
   const { appends } = server.tideline.replica.counters;
+  // A batch pauses at the end of a turn, which on a slow machine is after each operation.
+  using _ = vi.spyOn(server.tideline.replica.turns, 'isOver', 'get').mockReturnValue(false);
 
   await post(ann, batch);
 
