@@ -155,7 +155,10 @@ describe('the writes of one client', () => {
     await world.until(send(0));
     await world.until(Promise.all(Array.from({ length: documentLimits.siblings - 1 }, (_, index) => send(index + 1))));
 
-    await expect(send(-1)).rejects.toMatchObject({ code: 'TRANSACTION_CONFLICT', details: { retry: 'never' } });
+    await expect(world.until(send(-1))).rejects.toMatchObject({
+      code: 'TRANSACTION_CONFLICT',
+      details: { retry: 'never' },
+    });
     await world.until(a.sendEarlier(earlierOf({ basedOn: a.replica.token }), setting('title', 'settled')));
 
     expect(await outcome()).toEqual([{ title: 'settled' }, []]);
