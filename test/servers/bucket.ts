@@ -26,8 +26,6 @@ export interface BucketServer extends AsyncDisposable {
   keys(): Promise<readonly string[]>;
   /** @returns the keys of the multipart uploads that were neither completed nor aborted */
   unfinishedKeys(): Promise<readonly string[]>;
-  /** Stops the process until the result is disposed: its connections stay open, and nothing answers. */
-  pause(): Disposable;
 }
 
 const Bucket = 'attachments';
@@ -51,10 +49,6 @@ export async function startBucket(): Promise<BucketServer> {
     client,
     keys: async () => keysOf((await client.send(new ListObjectsV2Command({ Bucket }))).Contents),
     unfinishedKeys: async () => keysOf((await client.send(new ListMultipartUploadsCommand({ Bucket }))).Uploads),
-    pause() {
-      child.process.kill('SIGSTOP');
-      return { [Symbol.dispose]: () => void child.process.kill('SIGCONT') };
-    },
     async [Symbol.asyncDispose]() {
       client.destroy();
       await child.end('SIGKILL');

@@ -90,9 +90,12 @@ it('says that it is unavailable while the server of the bucket is away', async (
 });
 
 it('says that it is unavailable while the server of the bucket answers nothing', async () => {
-  await using store = await open({ silenceMilliseconds: 2_000 });
+  await using proxy = await startProxy(server);
+  const AWS_ENDPOINT_URL = `http://127.0.0.1:${proxy.port}`;
+  const address = parseBucketAddress(`s3://${server.name}/silent`, { AWS_ENDPOINT_URL });
+  await using store = await open({ address, silenceMilliseconds: 2_000 });
   const hash = sha256(patterned(10));
-  using _paused = server.pause();
+  proxy.freeze();
 
   await expect(store.blobs.size(hash)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
 });
