@@ -7,10 +7,10 @@ export type Tier = 'all' | 'release';
 const longSeconds = 8;
 
 /**
- * What the recorded times of `all` may add up to. Three workers on two processors get through so much in twenty
- * minutes, and the installations and checks take the other five.
+ * What the recorded times of `all` may add up to. Three workers on two processors get through so much in some 20
+ * minutes, and the installations and checks take the rest.
  */
-export const budgetSeconds = 3_200;
+export const budgetSeconds = 3_400;
 
 /** `npm test` runs these files whatever they take, so that it reaches each part of the product. */
 export const alwaysQuick: readonly string[] = [
@@ -40,6 +40,7 @@ export const alwaysInAll: readonly string[] = [
   'test/releases/till.test.ts',
   'test/releases/counters.test.ts',
   'test/releases/devices.test.ts',
+  'test/releases/outdated-clients.test.ts',
   'test/releases/programs.test.ts',
   'test/releases/tabs.test.ts',
   'test/browser/tracker/upgrade.test.ts',
@@ -47,18 +48,23 @@ export const alwaysInAll: readonly string[] = [
   'test/simulation/',
   'test/world/',
   'test/access/merged-worlds.test.ts',
+  'test/access/non-interference.test.ts',
   'test/device/like-the-server.test.ts',
+  'test/replica/codec/document-codec.test.ts',
   'test/replica/crdt/convergence.test.ts',
   // Real Redis
+  'test/replica/forgetting/redis.test.ts',
   'test/replica/log/',
   'test/replica/redis',
   'test/uploads/redis.test.ts',
   // Real processes that fail
   'test/chaos/chaos.test.ts',
+  'test/server/kill.test.ts',
   'test/server/limits/survival.test.ts',
   'test/server/replicas.test.ts',
   // The manual's examples, an installed template, and apps in a browser
   'test/guide/guide.test.ts',
+  'test/guide/readme.test.ts',
   'test/package/create.test.ts',
   'test/browser/console/data.test.ts',
   'test/browser/inspections/story.test.ts',
