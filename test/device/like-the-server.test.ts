@@ -79,6 +79,16 @@ describe('answers a query as the server does, or not at all', () => {
   });
 });
 
+/** No device gets a document that lacks a required field, so only the server can say what a write does to it. */
+async function namesIncomplete({ text }: TestOperation, site: Site): Promise<boolean> {
+  for (const [, id] of text.matchAll(/Task\(id: ("\w+")/g)) {
+    const both = `{ task(id: ${id}) { _id } document(collection: "tasks", id: ${id}) { _id } }`;
+    const { data } = await site.send(operation(both), operator);
+    if (data?.document && !data.task) return true;
+  }
+  return false;
+}
+
 describe('answers a mutation as the server does, and shows what the server then has', () => {
   inWorlds({ share: 0.3 }, async function* ({ world, site, device }) {
     for (let count = 0; count < 20; count++) {
@@ -88,6 +98,7 @@ describe('answers a mutation as the server does, and shows what the server then 
       const stored = await site.send(operation(`{ document(collection: "tasks", id: "${_id}") { value } }`), operator);
       // The device takes such a document for new.
       if (mutation.text.includes('upsert') && stored.data?.document && !device.has('tasks', _id)) continue;
+      if (await namesIncomplete(mutation, site)) continue;
 
       const trial = device.mutate(mutation);
       const sent = await site.send({ ...mutation, matched: trial.matched });

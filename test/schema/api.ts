@@ -43,6 +43,8 @@ export interface Asking {
     variables: Readonly<Record<string, unknown>> | undefined,
     reader: TestReader,
   ): Promise<Result | OpenSubscription>;
+  /** Resolves after at least one turn, once the server has no work left for a later one. */
+  idle(): Promise<void>;
 }
 
 /** Asks as a principal of whom nothing is known. */
@@ -119,6 +121,18 @@ export async function openApi(
   });
   await attachments.start();
   const uploads: AsyncDisposable[] = [];
+  let dueTurns = 0;
+  function next(call: () => void): void {
+    dueTurns += 1;
+    setImmediate(() => {
+      dueTurns -= 1;
+      call();
+    });
+  }
+  async function idle(): Promise<void> {
+    do await new Promise(setImmediate);
+    while (dueTurns > 0);
+  }
   const execution = new Execution({
     schema: buildSchema(definitions),
     documents: new PersistedDocuments({ trusted: new Map(), trustedOnly: false }),
@@ -137,7 +151,7 @@ export async function openApi(
     viewedAs: () => anonymous,
     elapsed,
     now: Date.now,
-    turns: new Turns({ elapsed, next: setImmediate, milliseconds: turnMilliseconds }),
+    turns: new Turns({ elapsed, next, milliseconds: turnMilliseconds }),
     isSchemaPublic: true,
     warns,
   });
@@ -170,7 +184,7 @@ export async function openApi(
       const prepared = prepare(principal, causality, query, variables);
       return 'operation' in prepared ? execution.subscribe(prepared, reader) : { errors: prepared };
     };
-    return asking(answer, open);
+    return { ...asking(answer, open), idle };
   };
 
   return {
@@ -195,7 +209,7 @@ export async function openApi(
   };
 }
 
-function asking(answer: Asking['answer'], open: Asking['open']): Asking {
+function asking(answer: Asking['answer'], open: Asking['open']): Omit<Asking, 'idle'> {
   return {
     answer,
     open,

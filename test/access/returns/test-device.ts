@@ -1,5 +1,4 @@
 /** A device without a socket: it applies the events of `sync`, and resumes as the client does. */
-import { setImmediate } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { SyncEvent } from '../../../clients/sync/state.ts';
 import { patched } from '../../../common/json-patch.ts';
@@ -75,7 +74,7 @@ export class TestDevice {
   /** @returns false if it has the present version, and no event comes */
   async readOne(): Promise<boolean> {
     const { reader } = there(this.#open, 'subscription');
-    if (this.#isWhole) await setImmediate();
+    if (this.#isWhole) await this.#asking.idle();
     if (this.#isWhole && reader.unread.length === 0 && !reader.connection.hasWaiting) return false;
     const answer = await reader.next();
     expect(answer?.errors).toBeUndefined();
