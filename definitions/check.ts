@@ -118,6 +118,7 @@ const collectionOptionNames = [
   'api',
   'access',
   'beforeCommit',
+  'merges',
   'migrate',
 ];
 
@@ -229,7 +230,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   if (!isRecord(source)) return fault("it must be made with collection('Type', { … })");
   const { type, fields: givenFields, ...options } = source;
   unknownOptions(options, collectionOptionNames, 'a collection').forEach(fault);
-  const { description, plural = name, beforeCommit, migrate, strict, api } = options;
+  const { description, plural = name, beforeCommit, merges, migrate, strict, api } = options;
   if (!isTypeName(type)) {
     return fault('its type must be a GraphQL name with a capital first letter, such as Person');
   }
@@ -248,6 +249,8 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   if (!isFlag(api)) return fault('its api must be true or false');
   if (beforeCommit !== undefined && !isJudge(beforeCommit))
     return fault('its beforeCommit must be a function: ({ before, after }) => …');
+  if (!isFlag(merges)) return fault('its merges must be true or false');
+  if (merges && beforeCommit === undefined) return fault('its merges applies to a beforeCommit: add one, or remove it');
   if (migrate !== undefined && !isMigrate(migrate)) return fault('its migrate must be a function: (document) => …');
   const fields = checkFieldsOf(givenFields, {
     path: [],
@@ -271,6 +274,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     defaults: defaultsOf(fields),
     required: requiredPaths(fields),
     beforeCommit,
+    merges,
     migrate,
   };
 }

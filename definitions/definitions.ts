@@ -210,6 +210,8 @@ export interface CollectionDefinition {
   readonly access?: AccessRules | undefined;
   /** Judges each change of a document; returns why it is refused. */
   readonly beforeCommit?: Judge | undefined;
+  /** Whether `beforeCommit` judges by what the replica knows, so that its reads need not hold at the commit. */
+  readonly merges?: boolean | undefined;
   /** Returns the fields to set on a document of an older shape. */
   readonly migrate?: ((document: object) => unknown) | undefined;
 }

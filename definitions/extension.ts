@@ -13,6 +13,8 @@ declare module 'graphql' {
     shared?: boolean | undefined;
     /** True if this queued custom mutation succeeds even though the server skips a row that its device has changed. */
     maySkip?: boolean | undefined;
+    /** True if this mutation's checks run on what the replica knows, so that a replica without Redis accepts it. */
+    merges?: boolean | undefined;
   }
 }
 

@@ -67,6 +67,7 @@ export interface CollectionSource<Fields = FieldDefinitions, Type extends string
   readonly api?: boolean | undefined;
   readonly access?: unknown;
   readonly beforeCommit?: unknown;
+  readonly merges?: boolean | undefined;
   readonly migrate?: unknown;
 }
 
@@ -115,10 +116,15 @@ export type CollectionOptions<Fields = FieldDefinitions> =
       /** The rules that say who may do what. They apply if the server knows tokens. */
       readonly access?: Access<Fields>;
       /**
-       * Judges each document that a mutation changes, just before the commit, by what this replica knows. Must
+       * Judges each document that a mutation changes, whoever writes it. What it reads still holds at the commit. Must
        * not have effects.
        */
       readonly beforeCommit?: BeforeCommit<Fields>;
+      /**
+       * True: `beforeCommit` judges by what this replica knows. A replica without Redis then accepts the write, but
+       * concurrent writes can together break the check.
+       */
+      readonly merges?: boolean | undefined;
       /**
        * Returns the fields to set on a document of an older shape, or undefined. It runs at each write, and by
        * `tideline migrate`. Must depend only on the document, and have no effects.
