@@ -1,7 +1,9 @@
 /** The types of the tools that own code gets outside of a request: in the handler of a sink, and in a schedule. */
-import type { EraseOptions, Reader, Sources, Writer } from './extension.ts';
 
-/** Each call of `get`, `find` or `count` reads the present version. */
+import type { Sources } from './document-types.ts';
+import type { EraseOptions, Reader, Writer } from './tool-types.ts';
+
+/** Each call of `get`, `find`, `count` or `aggregate` reads the present version. */
 export interface JobTools<Collections extends Sources> extends Reader<Collections> {
   /** Aborts when the work should end: its time is over, the server stops, or another replica takes over. */
   readonly signal: AbortSignal;

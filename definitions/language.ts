@@ -4,7 +4,8 @@
  */
 
 import type { FieldDefinitions, IfRemoved } from './definitions.ts';
-import type { BeforeCommit, BuilderOptions, Extend, Migrate } from './extension.ts';
+import type { Migrate } from './document-types.ts';
+import type { BuilderOptions, Extend } from './extension.ts';
 import type { ResolverMap, TypeDefs } from './own-schema.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
@@ -12,11 +13,13 @@ import type { ServerResolvers } from './server-resolvers.ts';
 import type { Resolvers } from './shared-resolvers.ts';
 import type { SinkSource } from './sink-language.ts';
 import { siteOptions } from './site-options.ts';
+import type { BeforeCommit } from './tool-types.ts';
 
 // Compilers name these types where a project that exports its definitions writes declaration files.
 export type { FieldDefinition, SingleValue } from './definitions.ts';
 // A definitions file adds to these what its plugins add.
-export type { DocumentOf, MutationTools, OperationContext, ResolverTools, ResolverTypes } from './extension.ts';
+export type { DocumentOf } from './document-types.ts';
+export type { ResolverTypes } from './extension.ts';
 export {
   attachment,
   boolean,
@@ -52,6 +55,7 @@ export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-la
 export type { ServerContext, ServerResolvers } from './server-resolvers.ts';
 export type { Resolvers } from './shared-resolvers.ts';
 export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
+export type { MutationTools, OperationContext, ResolverTools } from './tool-types.ts';
 
 /** One collection: the name of its GraphQL type (`Person`) and the known fields of its documents. */
 export interface CollectionSource<Fields = FieldDefinitions, Type extends string = string> {

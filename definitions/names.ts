@@ -2,7 +2,7 @@
 
 import { isWellFormed } from '../replica/values/value.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
-import { hasItems } from './values.ts';
+import { hasItems, referenceIn } from './values.ts';
 
 export const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
@@ -84,6 +84,17 @@ export const referenceShownBy = (fields: FieldDefinitions, name: string): string
     const field = fields[key];
     return field?.kind === 'reference' && shownNames(key, field).some((shown) => idField(shown.name) === name);
   });
+
+/** The second names of a reference, or of a set of references, the present one first. Other fields have none. */
+export const idNames = (key: string, field: FieldDefinition): readonly string[] =>
+  referenceIn(field) ? shownNames(key, field).map(({ name }) => (hasItems(field) ? idsField : idField)(name)) : [];
+
+/** Like `storedKey`, but `roomId` names the reference `room` too. */
+export function keyNamed(fields: FieldDefinitions, name: string): string {
+  const key = storedKey(fields, name);
+  if (Object.hasOwn(fields, key)) return key;
+  return Object.entries(fields).find(([other, field]) => idNames(other, field).includes(name))?.[0] ?? name;
+}
 
 export type Root = 'query' | 'mutation' | 'subscription';
 

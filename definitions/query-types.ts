@@ -1,4 +1,5 @@
 /** The types of the filters and orders that a custom resolver passes to `find`. */
+import type { SentFilter, Sources } from './document-types.ts';
 import type { FieldConditions } from './rule-language.ts';
 
 type Text = { readonly kind: 'string' };
@@ -47,3 +48,21 @@ export type Order<Fields> = {
       : 'ASC' | 'DESC'
     : 'ASC' | 'DESC';
 };
+
+export interface Matching<Source extends Sources[string]> {
+  readonly where?: Where<Source['fields']> | SentFilter<Source['type']> | null | undefined;
+  /** Words to find, if the collection has `search`. Without `orderBy`, the most relevant documents come first. */
+  readonly search?: string | null | undefined;
+}
+
+export interface Query<Source extends Sources[string]> extends Matching<Source> {
+  /** Each member names one field. */
+  readonly orderBy?: readonly Order<Source['fields']>[] | undefined;
+  /** At most 10,000. Without it, `find` fails if more than that match. */
+  readonly first?: number | null | undefined;
+}
+
+export interface Offset {
+  /** Leaves out this many documents at the beginning. */
+  readonly offset?: number | null | undefined;
+}

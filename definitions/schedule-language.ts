@@ -2,7 +2,7 @@
  * The language of schedules, which run own code at fixed times: docs/guide/schedules.md.
  * The function only creates plain data; definitions/check-schedules.ts checks it.
  */
-import type { Sources } from './extension.ts';
+import type { Sources } from './document-types.ts';
 import type { JobTools } from './job-tools.ts';
 import type { RunsAt } from './runs-at.ts';
 

@@ -1,6 +1,7 @@
 /** The types of `serverResolvers`, which follow from the definitions. */
 import type { GraphQLFieldExtensions, GraphQLResolveInfo } from 'graphql';
-import type { DocumentOf, ExtensionTools, MutationTools, OperationContext, Reader, Sources } from './extension.ts';
+import type { DocumentOf, Sources } from './document-types.ts';
+import type { MutationTools, OperationContext, Reader, ServerTools } from './tool-types.ts';
 
 type WithoutContext<Tool> = Tool extends (context: OperationContext, ...rest: infer Rest) => infer Result
   ? (...rest: Rest) => Result
@@ -17,12 +18,12 @@ export interface ServerContext<Collections extends Sources> extends OperationCon
   transaction<Result>(work: (tools: MutationTools<Collections>) => Result): Result;
   /** The same operation, without the limits that rules set to its sender. */
   asAdmin(): ServerContext<Collections>;
-  readonly live: WithoutContext<ExtensionTools<Collections>['live']>;
-  readonly events: WithoutContext<ExtensionTools<Collections>['events']>;
-  readonly erase: WithoutContext<ExtensionTools<Collections>['erase']>;
-  readonly endSessions: WithoutContext<ExtensionTools<Collections>['endSessions']>;
-  readonly fileUrl: WithoutContext<ExtensionTools<Collections>['fileUrl']>;
-  readonly issueToken: ExtensionTools<Collections>['issueToken'];
+  readonly live: WithoutContext<ServerTools<Collections>['live']>;
+  readonly events: WithoutContext<ServerTools<Collections>['events']>;
+  readonly erase: WithoutContext<ServerTools<Collections>['erase']>;
+  readonly endSessions: WithoutContext<ServerTools<Collections>['endSessions']>;
+  readonly fileUrl: WithoutContext<ServerTools<Collections>['fileUrl']>;
+  readonly issueToken: ServerTools<Collections>['issueToken'];
 }
 
 /** As a method it also takes a function that declares narrower types. */

@@ -1,5 +1,6 @@
 /** The types of shared resolvers, which follow from the definitions. docs/clients/resolvers.md */
-import type { DocumentOf, MutationTools, ResolverTools, Sources } from './extension.ts';
+import type { DocumentOf, Sources } from './document-types.ts';
+import type { MutationTools, ResolverTools } from './tool-types.ts';
 
 /** The part of GraphQL's `info` that is the same at the server and on a device. */
 export interface ResolverInfo {

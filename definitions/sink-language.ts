@@ -2,10 +2,11 @@
  * The language of sinks, which get the changes of documents after the commit: docs/guide/after-the-commit.md.
  * The functions only create plain data; definitions/sinks.ts checks it.
  */
-import type { DocumentOf, Sources, Writer } from './extension.ts';
+import type { DocumentOf, Sources } from './document-types.ts';
 import type { JobTools } from './job-tools.ts';
 import type { Grant } from './rule-language.ts';
 import type { RunsAt } from './runs-at.ts';
+import type { Writer } from './tool-types.ts';
 
 /** Ties a sink to the collections of its file; no value has it. */
 declare const collectionsOf: unique symbol;

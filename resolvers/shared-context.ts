@@ -15,7 +15,7 @@ import type { Warnings } from './warnings.ts';
 export type SharedDefinitions = DefinedCollections & Pick<Definitions, 'isCounter' | 'checkDocument'>;
 
 export type SharedReader = AttachmentReader &
-  Partial<Pick<GuardedReader, 'noteRead'>> &
+  Partial<Pick<GuardedReader, 'noteRead' | 'groups'>> &
   Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'visibleFilter'> & {
     /** Whether a device has this row. Unlike `get`, it never needs the server. */
     holds?(collection: string, id: string): boolean;

@@ -1,7 +1,7 @@
 /** Builds the schema of any definitions. The code for `typeDefs` is loaded only if they have some. */
 import type { GraphQLSchema } from 'graphql';
 import type { Definitions } from '../definitions/definitions.ts';
-import type { IssueToken } from '../definitions/extension.ts';
+import type { IssueToken } from '../definitions/tool-types.ts';
 import { buildSchema, withoutServer } from './schema.ts';
 
 /** @throws {DefinitionError} a custom resolver does not fit the schema */

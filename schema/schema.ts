@@ -6,7 +6,7 @@ import { invariant } from '../common/invariant.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { describeFailure } from '../definitions/error-place.ts';
-import type { IssueToken } from '../definitions/extension.ts';
+import type { IssueToken } from '../definitions/tool-types.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { prepareForApps } from './app-schema.ts';
 import { boundResults } from './bounded-results.ts';

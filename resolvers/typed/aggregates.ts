@@ -65,11 +65,9 @@ type GroupContext = SharedContext & { readonly reader: GroupReader };
 
 /** The resolvers of a collection's root fields for aggregates. */
 export function typedAggregates(definition: CollectionDefinition) {
-  /** @param lists the fields in which the client gets groups */
-  const queryOf = (
+  const queryBy = (
     args: TypedAggregateArguments,
-    info: Info,
-    lists: readonly string[],
+    compute: readonly Computation[],
     filter: Filter | undefined,
   ): AggregateQuery => {
     const names = [...new Set(args.groupBy)];
@@ -81,20 +79,30 @@ export function typedAggregates(definition: CollectionDefinition) {
       definition: {
         groupBy: checkGroupPaths(names.map((name, place) => groupPath(name, fields[place]))),
         periods: checkPeriods(args, fields),
-        compute: computationsIn(definition, info, lists),
+        compute,
       },
     };
   };
-  function* checkedQuery(args: TypedAggregateArguments, context: SharedContext, info: Info): Steps<AggregateQuery> {
+  /** @param lists the fields in which the client gets groups */
+  const queryOf = (args: TypedAggregateArguments, info: Info, lists: readonly string[], filter: Filter | undefined) =>
+    queryBy(args, computationsIn(definition, info, lists), filter);
+  function* computingQuery(
+    args: TypedAggregateArguments,
+    context: SharedContext,
+    compute: readonly Computation[],
+  ): Steps<AggregateQuery> {
     const addSearch = checkSearch(definition.name, args, context);
     const filter = onlyComplete(definition, yield* typedFilter(definition, args.where, context));
-    return addSearch(queryOf(args, info, ['groups'], filter));
+    return addSearch(queryBy(args, compute, filter));
   }
+  const checkedQuery = (args: TypedAggregateArguments, context: SharedContext, info: Info) =>
+    computingQuery(args, context, computationsIn(definition, info, ['groups']));
   function* groupsOf(args: TypedAggregateArguments, context: GroupContext, info: Info): Steps<AggregateShape> {
     return yield* grouped(context.reader, yield* checkedQuery(args, context, info));
   }
   return {
     queryOf,
+    computingQuery,
     checkedQuery,
 
     query(_: unknown, args: TypedAggregateArguments, context: GroupContext, info: Info): MaybePromise<AggregateShape> {
@@ -103,7 +111,17 @@ export function typedAggregates(definition: CollectionDefinition) {
   };
 }
 
-const computations = ['sum', 'avg', 'min', 'max'] as const;
+export const computationKinds = ['sum', 'avg', 'min', 'max'] as const;
+
+export function computationsOf(
+  key: string,
+  field: FieldDefinition,
+  kinds: readonly Computation['kind'][],
+): readonly Computation[] {
+  const numbers = isExact(field) ? 'decimals' : field.kind === 'counter' ? 'counts' : 'floats';
+  const path = sortedPath([key], field.kind);
+  return kinds.map((kind) => ({ kind, path, numbers }));
+}
 
 /** Only what the client selects: a live aggregate keeps many numbers for the least and the greatest. */
 function computationsIn(
@@ -116,9 +134,11 @@ function computationsIn(
     if (!isNumeric(field) || !isSelected(selected, key, field)) return [];
     const paths = lists.flatMap((list) => shownNames(key, field).map(({ name }) => [list, name]));
     const kinds = new Set(paths.flatMap((path) => [...selectedFields(info, path)]));
-    const numbers = isExact(field) ? 'decimals' : field.kind === 'counter' ? 'counts' : 'floats';
-    const path = sortedPath([key], field.kind);
-    return computations.filter((kind) => kinds.has(kind)).map((kind) => ({ kind, path, numbers }));
+    return computationsOf(
+      key,
+      field,
+      computationKinds.filter((kind) => kinds.has(kind)),
+    );
   });
 }
 

@@ -5,10 +5,10 @@ import type { LoggedChange, LoggedTransaction } from '../../replica/replica.ts';
 import { typedDocument } from '../complete.ts';
 import type { Context } from '../context.ts';
 import { PrivateSource } from '../streams.ts';
+import { definitionOf } from './collection-named.ts';
 import { globalId } from './documents.ts';
 import { type IdOf, removedDocument, withoutValues } from './removed-documents.ts';
 import { resolverDocument } from './resolver-documents.ts';
-import { definitionOf } from './resolver-writer.ts';
 
 const allKinds: readonly string[] = ['created', 'updated', 'removed'];
 

@@ -1,6 +1,6 @@
 /**
  * The tools that custom resolvers read and write with. Resolvers are not compiled with the server, so only their types
- * in definitions/extension.ts hold them to these signatures.
+ * in definitions/tool-types.ts hold them to these signatures.
  */
 
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
@@ -14,19 +14,14 @@ import { openLiveBy } from '../live.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { endSessionsOf } from '../viewer.ts';
+import { aggregateDocuments } from './aggregate-tool.ts';
+import type { TypedAggregateArguments } from './aggregates.ts';
+import { definitionOf } from './collection-named.ts';
 import { events } from './document-events.ts';
 import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
 import { fileUrl } from './file-url.ts';
 import { ResolverDocument } from './resolver-documents.ts';
-import {
-  countDocuments,
-  definitionOf,
-  findDocuments,
-  getDocument,
-  type ResolverQuery,
-  shown,
-  writerIn,
-} from './resolver-writer.ts';
+import { countDocuments, findDocuments, getDocument, type ResolverQuery, shown, writerIn } from './resolver-writer.ts';
 import { shared } from './shared-resolver.ts';
 import { liveBy } from './subscriptions.ts';
 import { writeLogger } from './write-log.ts';
@@ -47,6 +42,8 @@ const reader = (context: Context) => ({
     handled(context.memory.amongFinds(() => context.turns.run(findDocuments(context, collection, query)))),
   count: (collection: string, query?: TypedQueryArguments) =>
     handled(inTurns(context, countDocuments(context, collection, query))),
+  aggregate: (collection: string, options?: TypedAggregateArguments) =>
+    handled(inTurns(context, aggregateDocuments(context, collection, options))),
 });
 
 /** Each run of a transaction reads what it has written so far, and counts the memory of its own writes. */

@@ -1,6 +1,7 @@
 /** The helpers of `transaction` in a custom resolver, which an optimistic function gets on a device. */
 
-import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Page } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -11,17 +12,13 @@ import { checkName, hasIn, idNamedBy, namedId, writableId } from '../document-na
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
 import { removeDocument } from '../write-requests.ts';
+import { aggregateDocuments } from './aggregate-tool.ts';
+import type { TypedAggregateArguments } from './aggregates.ts';
+import { definitionOf } from './collection-named.ts';
 import { type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
 import { type ResolverDocument, resolverDocument } from './resolver-documents.ts';
 import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
-
-export function definitionOf({ definitions }: SharedContext, collection: string): CollectionDefinition {
-  const definition = definitions.get(collection);
-  if (definition === undefined)
-    throw new Error(`a custom resolver names the collection ${collection}, which is not defined`);
-  return definition;
-}
 
 export const shown = (document: StoredDocument, context: SharedContext): ResolverDocument =>
   resolverDocument({ definition: definitionOf(context, document.collection), document });
@@ -47,13 +44,22 @@ function* pageOf(context: SharedContext, collection: string, query: ResolverQuer
   return yield* context.reader.page({ ...request, filter, ...cut, hold: context.memory.roomForFind?.() });
 }
 
+/** @throws {BadUserInputError} without `first`, if one page cannot have all matches: a sum or a check would be wrong */
 export function* findDocuments(
   context: SharedContext,
   collection: string,
   query: ResolverQuery = {},
 ): Steps<readonly ResolverDocument[]> {
   context.device?.observer?.searched?.(collection, context.reader.isUnlimited);
-  return (yield* pageOf(context, collection, query)).documents.map((document) => shown(document, context));
+  const page = yield* pageOf(context, collection, query);
+  if (query.first == null && page.documents.length === queryLimits.pageSize && (yield* page.hasNextPage())) {
+    const remedy = 'read them in pages with `first` and `offset`, or use `count` or `aggregate`';
+    throw new BadUserInputError(
+      'find',
+      `more than ${queryLimits.pageSize} documents of ${collection} match: ${remedy}`,
+    );
+  }
+  return page.documents.map((document) => shown(document, context));
 }
 
 /** As `totalCount` counts: an index that decides the filter spares the documents. */
@@ -77,6 +83,8 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
   get: (collection: string, id: string) => getDocument(context, collection, id),
   find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
   count: (collection: string, query?: TypedQueryArguments) => atOnce(countDocuments(context, collection, query)),
+  aggregate: (collection: string, options?: TypedAggregateArguments) =>
+    atOnce(aggregateDocuments(context, collection, options)),
 
   upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);

@@ -8,6 +8,8 @@ import type { ValueObject } from '../../replica/values/value.ts';
 import type { NewId } from '../device-operation.ts';
 import { encodeGlobalId } from '../global-ids.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
+import { aggregateDocuments } from './aggregate-tool.ts';
+import type { TypedAggregateArguments } from './aggregates.ts';
 import { fileUrl } from './file-url.ts';
 import { countDocuments, findDocuments, getDocument, type ResolverQuery, writerIn } from './resolver-writer.ts';
 
@@ -55,6 +57,8 @@ export const readTools = (context: SharedContext, parent?: unknown) => ({
     id == null ? undefined : locate(context, collections, id),
   find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
   count: (collection: string, query?: ResolverQuery) => atOnce(countDocuments(context, collection, query)),
+  aggregate: (collection: string, options?: TypedAggregateArguments) =>
+    atOnce(aggregateDocuments(context, collection, options)),
   globalId: (collection: string, id: string) => encodeGlobalId({ view: 'typed', collection, id }),
   fileUrl: (id?: string | null) => fileUrl(context, id, parent),
 });

@@ -1,6 +1,6 @@
 /** The context of `serverResolvers`: the helpers of `extend`, each bound to the operation. */
 import { memoized } from '../../common/memoized.ts';
-import type { IssueToken } from '../../definitions/extension.ts';
+import type { IssueToken } from '../../definitions/tool-types.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { eventsWith } from '../../resolvers/typed/document-events.ts';
 import { extensionTools } from '../../resolvers/typed/extension-tools.ts';

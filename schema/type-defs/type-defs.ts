@@ -15,8 +15,8 @@ import {
 } from 'graphql';
 import { DefinitionError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import type { IssueToken } from '../../definitions/extension.ts';
 import type { OwnSchema } from '../../definitions/own-schema.ts';
+import type { IssueToken } from '../../definitions/tool-types.ts';
 import type { DeclaredTypes } from '../own-schema.ts';
 import { completed } from './completion.ts';
 import { type FieldScope, resolutionsOf } from './field-resolvers.ts';

@@ -1,5 +1,5 @@
 /** The tool with which own code signs users in. */
-import type { IssueToken } from '../../definitions/extension.ts';
+import type { IssueToken } from '../../definitions/tool-types.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import type { IdentitySettings } from './settings.ts';
 import { signToken } from './sign-token.ts';

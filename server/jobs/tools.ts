@@ -152,6 +152,8 @@ export class JobAccess {
         handled(this.read(actor, (context) => extensionTools.reader(context).find(collection, query))),
       count: (collection, query) =>
         handled(this.read(actor, (context) => extensionTools.reader(context).count(collection, query))),
+      aggregate: (collection, options) =>
+        handled(this.read(actor, (context) => extensionTools.reader(context).aggregate(collection, options))),
       transaction: (run, name) => {
         signal.throwIfAborted();
         if (name !== undefined && typeof name !== 'string') throw new Error("a transaction's name must be a string");

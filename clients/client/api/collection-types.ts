@@ -1,8 +1,9 @@
 /** The types of scopes and optimistic functions follow from the definitions, which an app imports only as a type. */
 import type { testsByType, typesByKind } from '../../../definitions/comparisons.ts';
-import type { MutationTools, Sources, Writer } from '../../../definitions/extension.ts';
+import type { Sources } from '../../../definitions/document-types.ts';
 import type { ValuesByKind } from '../../../definitions/rule-language.ts';
 import type { Resolvers as TypedResolvers } from '../../../definitions/shared-resolvers.ts';
+import type { MutationTools, Writer } from '../../../definitions/tool-types.ts';
 
 type AnyFields = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
 /** Notifications, and posts of teams, with the subscriptions that existing servers have. */
-import type { DocumentOf } from '../../../definitions/extension.ts';
+import type { DocumentOf } from '../../../definitions/document-types.ts';
 import {
   claim,
   collection,

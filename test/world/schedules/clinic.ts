@@ -1,5 +1,5 @@
 /** The app of the schedules: wards with members, their charts and notes, and a notice board for all. */
-import type { Writer } from '../../../definitions/extension.ts';
+
 import {
   attachment,
   boolean,
@@ -18,6 +18,7 @@ import {
   sink,
   string,
 } from '../../../definitions/language.ts';
+import type { Writer } from '../../../definitions/tool-types.ts';
 import type { SchemaChange } from './steps.ts';
 
 /** What the app's own code tells the judge. */
