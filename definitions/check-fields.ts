@@ -40,7 +40,7 @@ const optionsByKind: Readonly<Record<FieldDefinition['kind'], readonly string[]>
   int64: ofNumbers,
   uint64: ofNumbers,
   float: ofNumbers,
-  decimal: ofNumbers,
+  decimal: [...ofNumbers, 'scale'],
   boolean: ofPlainValues,
   date: ofPlainValues,
   dateTime: [...ofPlainValues, 'expires'],
@@ -341,8 +341,9 @@ function checksOf(source: Members, field: ScalarDefinition): ValueChecks {
   const checks = {
     min: limitOf(source, 'min', field),
     max: limitOf(source, 'max', field),
-    minLength: lengthOf(source, 'minLength'),
-    maxLength: lengthOf(source, 'maxLength'),
+    scale: countOf(source, 'scale'),
+    minLength: countOf(source, 'minLength'),
+    maxLength: countOf(source, 'maxLength'),
   };
   const { min, max, minLength = 0, maxLength = minLength } = checks;
   if (min !== undefined && max !== undefined && compareNumbers(min, max) > 0)
@@ -364,9 +365,8 @@ function limitOf(source: Members, name: 'min' | 'max', field: ScalarDefinition):
   throw new DefinitionError(`its ${name} is ${described(value)}, and the field ${kindName(field)}`);
 }
 
-function lengthOf(source: Members, name: 'minLength' | 'maxLength'): number | undefined {
-  const length = source[name];
-  if (length === undefined || (typeof length === 'number' && Number.isSafeInteger(length) && length >= 0))
-    return length;
+function countOf(source: Members, name: 'scale' | 'minLength' | 'maxLength'): number | undefined {
+  const count = source[name];
+  if (count === undefined || (typeof count === 'number' && Number.isSafeInteger(count) && count >= 0)) return count;
   throw new DefinitionError(`its ${name} must be a whole number, 0 or more`);
 }

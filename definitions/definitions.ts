@@ -35,6 +35,8 @@ interface FieldOptions {
 export interface ValueChecks {
   readonly min?: Value | undefined;
   readonly max?: Value | undefined;
+  /** Of a decimal: the most places after the point, without trailing zeros. */
+  readonly scale?: number | undefined;
   /** In characters, which are code points. */
   readonly minLength?: number | undefined;
   readonly maxLength?: number | undefined;

@@ -71,6 +71,11 @@ interface Range<Limit> {
 
 type NumberOptions<Limit> = OptionsOf<Limit> | (PlainValueOptions & WithDefault<Limit> & Range<Limit>);
 
+interface DecimalOptions extends PlainValueOptions, WithDefault<string | number>, Range<string | number> {
+  /** The most places after the point that a write may have, such as 2 for cents. Trailing zeros do not count. */
+  readonly scale?: number | undefined;
+}
+
 /** Checks of written texts; documents that are stored already keep theirs. */
 interface TextChecks {
   /** In characters. */
@@ -226,7 +231,7 @@ export const float = <const Given>(
  * it; filters and orders compare its value.
  */
 export const decimal = <const Given>(
-  options?: Noted<NumberOptions<string>, Given>,
+  options?: Noted<string | DecimalOptions, Given>,
 ): ScalarField<'decimal'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('decimal', options);
 
 export const boolean = <const Given>(

@@ -50,6 +50,7 @@ export type ShownField = {
   readonly expires?: boolean;
   readonly min?: Json;
   readonly max?: Json;
+  readonly scale?: number;
   readonly minLength?: number;
   readonly maxLength?: number;
   /** With its slashes and flags. */

@@ -67,7 +67,7 @@ function optionsOf(field: FieldDefinition): Partial<ShownField> {
   if (field.kind === 'map' || field.kind === 'mapOf') return common;
   if (field.kind === 'list') return { ...common, ...given({ default: jsonOf(field.default) }) };
   if (field.kind === 'setOf') return { ...common, ...given({ default: jsonOf(membersOf(field.default ?? null)) }) };
-  const { unique, collation, expires, minLength, maxLength, format, pattern, serverValue } = field;
+  const { unique, collation, expires, scale, minLength, maxLength, format, pattern, serverValue } = field;
   return {
     ...common,
     ...given({ default: jsonOf(field.default), min: jsonOf(field.min), max: jsonOf(field.max) }),
@@ -75,6 +75,7 @@ function optionsOf(field: FieldDefinition): Partial<ShownField> {
       unique: unique && true,
       collation,
       expires,
+      scale,
       minLength,
       maxLength,
       format,

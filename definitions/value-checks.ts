@@ -1,4 +1,4 @@
-/** The checks of written values: `min`, `max`, `minLength`, `maxLength`, `pattern`, and the formats of texts. */
+/** The checks of written values: `min`, `max`, `scale`, `minLength`, `maxLength`, `pattern`, and the formats of texts. */
 import { sortKey } from '../replica/values/forms.ts';
 import { compareValues, type Value } from '../replica/values/value.ts';
 import type { FieldDefinition, ScalarDefinition, ValueChecks } from './definitions.ts';
@@ -12,7 +12,20 @@ export function failureOf(checks: ScalarDefinition, value: Value): string | unde
   const { min, max } = checks;
   if (min !== undefined && compareNumbers(value, min) < 0) return `must be at least ${min}, not ${value}`;
   if (max !== undefined && compareNumbers(value, max) > 0) return `must be at most ${max}, not ${value}`;
-  return typeof value === 'string' ? failureOfText(checks, value) : undefined;
+  if (typeof value !== 'string') return undefined;
+  return checks.kind === 'decimal' ? failureOfDecimal(checks, value) : failureOfText(checks, value);
+}
+
+function failureOfDecimal({ scale }: ValueChecks, decimal: string): string | undefined {
+  if (scale === undefined) return undefined;
+  const [, fraction = ''] = decimal.split('.');
+  return /[1-9]/.test(fraction.slice(scale)) ? `must have ${places(scale)}, not ${decimal}: round it` : undefined;
+}
+
+/** What a `scale` allows, in errors and descriptions. */
+export function places(scale: number): string {
+  if (scale === 0) return 'no decimal places';
+  return scale === 1 ? 'at most 1 decimal place' : `at most ${scale} decimal places`;
 }
 
 /** Why a map refuses a key. JSON reserves a lone key with `$`, so no increment could name such a counter alone. */

@@ -116,7 +116,7 @@ function checksOf(field: FieldDefinition): Partial<ManifestField> {
   if (field.kind === 'counter') return {};
   const values = membersOf(field, ['default', 'min', 'max']).map(([name, value]) => [name, jsonFromValue(value)]);
   return {
-    ...Object.fromEntries(membersOf(field, ['required', 'minLength', 'maxLength', 'format'])),
+    ...Object.fromEntries(membersOf(field, ['required', 'scale', 'minLength', 'maxLength', 'format'])),
     ...(values.length > 0 && { json: Object.fromEntries(values) }),
     ...('pattern' in field && field.pattern && { pattern: [field.pattern.source, field.pattern.flags] }),
   };

@@ -59,7 +59,7 @@ function ofValues(was: ShownField, is: ShownField, field: string, isJson: boolea
   if (lost.length > 0) return [{ field, what: `loses ${lost.join(', ')}` }];
   const options = [
     ...(['min', 'minLength'] as const).filter((name) => isNarrower({ minLength: 0, ...was }[name], is[name], 1)),
-    ...(['max', 'maxLength'] as const).filter((name) => isNarrower(was[name], is[name], -1)),
+    ...(['max', 'scale', 'maxLength'] as const).filter((name) => isNarrower(was[name], is[name], -1)),
     ...(['pattern', 'format', 'mustExist'] as const).filter((name) => is[name] && is[name] !== was[name]),
   ].map((name) => `${name}: ${textOf(is[name])}`);
   return options.length === 0 ? [] : [{ field, what: `takes fewer values, with ${options.join(', ')}` }];

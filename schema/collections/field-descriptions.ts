@@ -1,5 +1,6 @@
 /** The description of a field whose definition has none. */
 import type { FieldDefinition } from '../../definitions/definitions.ts';
+import { places } from '../../definitions/value-checks.ts';
 
 const byKind: Readonly<Record<FieldDefinition['kind'], string>> = {
   string: 'Text.',
@@ -23,4 +24,8 @@ const byKind: Readonly<Record<FieldDefinition['kind'], string>> = {
   mapOf: 'Values by key, which merge key by key.',
 };
 
-export const fieldDescription = ({ description, kind }: FieldDefinition): string => description ?? byKind[kind];
+export function fieldDescription(field: FieldDefinition): string {
+  if (field.description !== undefined) return field.description;
+  if (field.kind === 'decimal' && field.scale !== undefined) return `An exact number with ${places(field.scale)}.`;
+  return byKind[field.kind];
+}

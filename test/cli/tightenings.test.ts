@@ -29,6 +29,8 @@ it.each<readonly [string, Field, Field]>([
   ['a.c is new and required, and has no default', one, more],
   ['a takes fewer values, with min: 0, max: 5', t.int({ max: 6 }), t.int({ min: 0, max: 5 })],
   ['a takes fewer values, with max: 9.5', t.decimal({ max: '10' }), t.decimal({ max: '9.5' })],
+  ['a takes fewer values, with scale: 0', t.decimal(), t.decimal({ scale: 0 })],
+  ['a takes fewer values, with scale: 2', t.decimal({ scale: 3 }), t.decimal({ scale: 2 })],
   ['a takes fewer values, with max: 9007199254740993', t.int64(), t.int64({ max: 9007199254740993n })],
   ['a takes fewer values, with pattern: /b/', t.string({ pattern: /a/ }), t.string({ pattern: /b/ })],
   ['a takes fewer values, with format: email', t.string(), t.email()],
@@ -57,6 +59,7 @@ it.each<readonly [string, Field, Field]>([
   ['a required field in a new map', undefined, more],
   ['the options of a new field', undefined, t.int({ unique: true, min: 1 })],
   ['wider limits', t.string({ ...required, maxLength: 5 }), t.string({ minLength: 0, maxLength: 6 })],
+  ['a wider scale', t.decimal({ scale: 2 }), t.decimal({ scale: 3 })],
   ['a key that heeds case again', t.email({ unique: { ignoreCase: true } }), t.email({ unique: true })],
   ['the same options', t.email({ ...required, unique: true }), t.email({ ...required, unique: true })],
 ])('passes %s', (_, before, after) => {
