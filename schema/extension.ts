@@ -5,13 +5,14 @@ import {
   type GraphQLField,
   type GraphQLFieldResolver,
   type GraphQLInterfaceType,
+  type GraphQLObjectType,
   type GraphQLResolveInfo,
   type GraphQLSchema,
   type GraphQLType,
-  getNamedType,
   getNullableType,
   isAbstractType,
   isInterfaceType,
+  isLeafType,
   isListType,
   isNonNullType,
   isObjectType,
@@ -27,6 +28,7 @@ import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import type { LiveResult } from '../resolvers/streams.ts';
 import { Source } from '../resolvers/streams.ts';
+import { adopted, adoptTypes, appMember, isAppObject, isIterable } from '../resolvers/typed/app-objects.ts';
 import { DocumentEvent } from '../resolvers/typed/document-events.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
@@ -36,6 +38,7 @@ import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { showingMissingValue, showingPlainErrors } from './plain-errors.ts';
 import { customContext } from './plugin-context.ts';
+import { wrapField } from './wrappers.ts';
 
 declare module 'graphql' {
   interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
@@ -60,6 +63,27 @@ export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSch
   }
   for (const type of Object.values(schema.getTypeMap()).filter(isInterfaceType))
     markInterface(type, schema, !generated.getType(type.name));
+  showAppObjects(schema, generated, names);
+}
+
+/** `Viewer` needs no help, as its resolvers take the `principal` that an app has. */
+function showAppObjects(schema: GraphQLSchema, generated: GraphQLSchema, names: ApiNames): void {
+  const others = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()].map(String);
+  const isPlain = ({ name }: GraphQLObjectType) => {
+    const type = generated.getType(name);
+    return (
+      isObjectType(type) && type.getInterfaces().length === 0 && ![...others, names.builtIn('Viewer')].includes(name)
+    );
+  };
+  const fieldsOf = (types: readonly GraphQLObjectType[]) => types.flatMap((type) => Object.values(type.getFields()));
+  const custom = fieldsOf(Object.values(schema.getTypeMap()).filter(isObjectType)).filter(isCustomField);
+  for (const field of fieldsOf([...adoptTypes(schema, custom, isPlain)]).filter((one) => !isCustomField(one)))
+    wrapField(field, {
+      wrap: (resolve) => (source, args, context: Context, info) =>
+        isAppObject(source)
+          ? typed(appMember(source, field, contextAt(context, info)), field.type, field.name, context)
+          : resolve(source, args, context, info),
+    });
 }
 
 /**
@@ -89,14 +113,10 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
   field.resolve = (source, args, context, info) => {
     const run = () => {
-      const value = resolve(
-        own(source, context, info),
-        withDoubles(args),
-        customContext(contextAt(context, info)),
-        info,
-      );
+      const here = contextAt(context, info);
+      const value = resolve(own(source, context, info), withDoubles(args), customContext(here), info);
       if (value instanceof Promise && isTypedDocument(source, context)) context.memory.hold(source.document);
-      return typed(value, field.type, name, context);
+      return typed(adopted(value, field.type, here), field.type, name, context);
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
     const unmasked = () => {
@@ -187,17 +207,19 @@ const isEvent = (value: unknown, { parentType, schema }: GraphQLResolveInfo): va
  */
 function typed(value: unknown, type: GraphQLType, name: string, context: Context): unknown {
   if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name, context));
-  if (Array.isArray(value)) {
-    const list = getNullableType(type);
-    const of = isListType(list) ? list.ofType : list;
-    const shown = isNonNullType(of) ? value.filter((item) => !isIncomplete(item)) : value;
+  if (typeof value !== 'object') return value;
+  const nullable = getNullableType(type);
+  if (isListType(nullable)) {
+    if (!isIterable(value)) return value;
+    const of = nullable.ofType;
+    const shown = isNonNullType(of) ? [...value].filter((item) => !isIncomplete(item)) : [...value];
     for (const item of shown)
       if (item instanceof ResolverDocument) context.memory.hold(ResolverDocument.typed(item).document);
     return shown.map((item) => typed(item, of, name, context));
   }
-  if (!(value instanceof ResolverDocument)) return value;
-  const named = getNamedType(type);
-  if (!isAbstractType(named) && isRemovalAs(value, named.name)) return value;
+  // A scalar would send the inner form as it is, with the collection's definition.
+  if (!(value instanceof ResolverDocument) || isLeafType(nullable)) return value;
+  if (!isAbstractType(nullable) && isRemovalAs(value, nullable.name)) return value;
   return isIncomplete(value) && !isNonNullType(type) ? null : ResolverDocument.typed(value);
 }
 

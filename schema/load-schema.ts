@@ -1,8 +1,9 @@
 /** Builds the schema of any definitions. The code for `typeDefs` is loaded only if they have some. */
 import type { GraphQLSchema } from 'graphql';
+import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { IssueToken } from '../definitions/tool-types.ts';
-import { buildSchema, withoutServer } from './schema.ts';
+import { buildSchema, generatedSchema, withoutServer } from './schema.ts';
 
 /** @throws {DefinitionError} a custom resolver does not fit the schema */
 export async function loadSchema(
@@ -13,7 +14,9 @@ export async function loadSchema(
   const { ownSchema } = definitions;
   if (ownSchema === undefined) return buildSchema(definitions, issueToken);
   const { readTypeDefs } = await import('./type-defs/type-defs.ts');
-  const declared = readTypeDefs(ownSchema, definitions, issueToken);
+  const declared = readTypeDefs(ownSchema, definitions, issueToken, (taken) =>
+    generatedSchema(definitions, new ApiNames(definitions.collections, taken)),
+  );
   const schema = buildSchema(definitions, issueToken, declared);
   for (const warning of declared.warnings) warn(warning);
   return schema;

@@ -1,5 +1,13 @@
 /** What users see of a schema that has `typeDefs`, or whose generated API is turned off. */
-import { type GraphQLNamedType, type GraphQLSchema, getNamedType, isObjectType, isSchema } from 'graphql';
+import {
+  type GraphQLInterfaceType,
+  type GraphQLNamedType,
+  type GraphQLObjectType,
+  type GraphQLSchema,
+  getNamedType,
+  isObjectType,
+  isSchema,
+} from 'graphql';
 import type { ApiNames } from '../definitions/api-names.ts';
 import type { Builder } from './builder/builder.ts';
 import { isCustomField } from './extension.ts';
@@ -13,9 +21,22 @@ export interface DeclaredTypes {
   complete(schema: GraphQLSchema): GraphQLSchema;
 }
 
+/** The `extensions` of a generated type or field in the schema of `typeDefs`, which leads to it without declaring it. */
+export const borrowedMark = { isBorrowed: true } as const;
+
+export const isBorrowed = ({ extensions }: Pick<GraphQLNamedType, 'extensions'>): boolean =>
+  extensions.isBorrowed === true;
+
+export const ownFieldsOf = (type: GraphQLObjectType | GraphQLInterfaceType) =>
+  Object.values(type.getFields()).filter((field) => !isBorrowed(field));
+
+function declaredType(sdl: GraphQLSchema | undefined, name: string): GraphQLNamedType | undefined {
+  const type = sdl?.getType(name);
+  return type && !isBorrowed(type) ? type : undefined;
+}
+
 /** The app's `typeDefs` alone, without resolvers. Undefined if it has none. */
-export const sdlOf = ({ extensions: { sdl } }: GraphQLSchema): GraphQLSchema | undefined =>
-  isSchema(sdl) ? sdl : undefined;
+const sdlOf = ({ extensions: { sdl } }: GraphQLSchema): GraphQLSchema | undefined => (isSchema(sdl) ? sdl : undefined);
 
 /** The usual name of each root type that a schema calls otherwise: `Query` for `RootQuery`. */
 export function usualRootNames(schema: GraphQLSchema | undefined): ReadonlyMap<string, string> {
@@ -29,12 +50,12 @@ export function usualRootNames(schema: GraphQLSchema | undefined): ReadonlyMap<s
   );
 }
 
-/** Keeps each type of `typeDefs`, also if no field leads to it, and gives the root types their declared names. */
+/** Keeps each type that `typeDefs` names, also if no field leads to it, and gives the root types their declared names. */
 export function asDeclared(schema: GraphQLSchema): Pick<Narrowing, 'isKept' | 'nameOf'> {
   const sdl = sdlOf(schema);
   const declaredNames = new Map(Array.from(usualRootNames(sdl), ([declared, usual]) => [usual, declared]));
   return {
-    isKept: ({ name }) => sdl?.getType(name) !== undefined,
+    isKept: ({ name }) => declaredType(sdl, name) !== undefined || sdl?.getType(name)?.extensions.isNamed === true,
     nameOf: ({ name }) => declaredNames.get(name) ?? name,
   };
 }
@@ -53,24 +74,31 @@ export function withDeclaredRoots(schema: GraphQLSchema): GraphQLSchema {
 
 /**
  * The schema of `api: { generated: false }`. Its root types have only the app's own fields, and the types of `typeDefs`
- * only what the app declares. A collection's type that `typeDefs` lacks keeps its stored fields, for `extend`.
+ * only what the app declares. A generated type that the app only names or extends keeps its fields.
  */
 export function withoutGenerated(schema: GraphQLSchema, names: ApiNames): GraphQLSchema {
   const sdl = sdlOf(schema);
   const roots: readonly unknown[] = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
-  const isDeclared = ({ name }: GraphQLNamedType) => sdl?.getType(name) !== undefined;
+  const node = names.builtIn('Node');
+  const returnsNodes = Object.values(sdl?.getTypeMap() ?? {})
+    .filter(isObjectType)
+    .some((type) => ownFieldsOf(type).some((field) => getNamedType(field.type).name === node));
+  // A declared type may lack the `id` of Node, which is the only generated interface.
+  const lacksNode = ({ name }: GraphQLNamedType) => {
+    const declared = declaredType(sdl, name);
+    return isObjectType(declared) && !declared.getInterfaces().some((one) => one.name === node);
+  };
   const hasOwnField = (type: GraphQLNamedType) =>
     'getFields' in type && Object.values(type.getFields()).some(isCustomField);
   return narrowedSchema(schema, {
     ...asDeclared(schema),
     description: sdl?.description ?? undefined,
     member: (_, member) => member,
-    isImplementation: hasOwnField,
-    // The only generated interface is Node, and a declared type may lack its `id`.
-    interfaces: (type, all) => (isDeclared(type) ? all.filter(({ name }) => name !== names.builtIn('Node')) : all),
+    isImplementation: (type) => hasOwnField(type) || (returnsNodes && type.name !== names.builtIn('Document')),
+    interfaces: (type, all) => (lacksNode(type) ? all.filter(({ name }) => name !== node) : all),
     fields(type, fields): Fields {
       const entries = Object.entries(fields);
-      const declared = sdl?.getType(type.name);
+      const declared = declaredType(sdl, type.name);
       if (!roots.includes(type) && !isObjectType(declared))
         return Object.fromEntries(
           entries.filter(([, field]) => getNamedType(field.type).name !== names.builtIn('Document')),

@@ -118,7 +118,8 @@ function withExtension(definitions: Definitions, issueToken: IssueToken, declare
   }
 }
 
-function generatedSchema(definitions: Definitions, names: ApiNames): GraphQLSchema {
+/** The schema without custom resolvers. */
+export function generatedSchema(definitions: Definitions, names: ApiNames): GraphQLSchema {
   const builder = createBuilder();
   addGenerated(builder, definitions, names);
   return schemaOf(builder, names);

@@ -16,6 +16,7 @@ import { withCounts } from '../../resolvers/counts.ts';
 import type { ManifestObject } from '../../resolvers/manifest.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { SharedContext } from '../../resolvers/shared-context.ts';
+import { adopted, adoptTypes, appMember, isAppObject } from '../../resolvers/typed/app-objects.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { withInfo } from '../../resolvers/typed/resolver-info.ts';
@@ -39,11 +40,39 @@ export function bindCustomFields(api: Api): void {
     if (name === 'Mutation' || !isObjectType(type) || !('fields' in described)) continue;
     for (const field of Object.values(type.getFields())) bindField(api, type, field, described);
   }
+  showAppObjects(api);
+}
+
+/** The fields that the app resolves, or guesses. */
+function fieldsOfApp({ schema, manifest }: Api): readonly Field[] {
+  return Object.entries(manifest.types).flatMap(([name, described]) => {
+    const type = schema.getType(name);
+    if (!isObjectType(type) || !('fields' in described)) return [];
+    const guessed = name === 'Mutation' ? manifest.mutations : [];
+    const own = [...Object.keys(described.shared ?? {}), ...guessed];
+    return Object.values(type.getFields()).filter((field) => described.is === 'custom' || own.includes(field.name));
+  });
+}
+
+function showAppObjects(api: Api): void {
+  const { schema, manifest } = api;
+  const viewer = getNamedType(schema.getQueryType()?.getFields()[manifest.names.viewer]?.type);
+  const others = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType(), viewer];
+  const isPlain = (type: GraphQLObjectType) => type.extensions.is === undefined && !others.includes(type);
+  for (const type of adoptTypes(schema, fieldsOfApp(api), isPlain))
+    for (const field of Object.values(type.getFields())) {
+      const generated = resolvers.get(field);
+      resolvers.set(field, (parent, args, context, info) => {
+        if (isAppObject(parent)) return appMember(parent, field, context);
+        if (generated === undefined) throw needsServer(`the field ${field.name}`);
+        return generated(parent, args, context, info);
+      });
+    }
 }
 
 function bindField(api: Api, type: GraphQLObjectType, field: Field, described: ManifestObject): void {
   const resolve = resolverOf(api, type, field, described);
-  if (described.is === 'custom') resolvers.set(field, orGuess(field.name, resolve));
+  if (described.is === 'custom') resolvers.set(field, orGuess(field, resolve));
   else if (resolve && described.is === 'node')
     resolvers.set(field, (typed: TypedDocument, ...rest) => resolve(resolverDocument(typed), ...rest));
   else if (resolve && type.name === 'Query') resolvers.set(field, resolve);
@@ -102,7 +131,7 @@ function resolverOf(
           )
         : propertyOf(parent, property);
     if (value == null && isRequired) throw failureOf(name, 'a non-null field has no value', context.reader);
-    return value;
+    return adopted(value, field.type, context);
   };
 }
 
@@ -122,11 +151,11 @@ function propertyOf(parent: unknown, name: string): unknown {
 }
 
 const orGuess =
-  (name: string, resolve: Resolver | undefined): Resolver =>
+  ({ name, type }: Field, resolve: Resolver | undefined): Resolver =>
   (parent, args, context, info) => {
     if (guessing.has(context)) {
       const guess = propertyOf(parent, name);
-      if (guess !== undefined || resolve === undefined) return guess;
+      if (guess !== undefined || resolve === undefined) return adopted(guess, type, context);
     }
     if (resolve === undefined) throw needsServer(`the field ${name}`);
     return resolve(parent, args, context, info);

@@ -7,6 +7,7 @@ import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { withDoubles } from '../../replica/values/long-number.ts';
 import { DeviceOperation, type NewId } from '../../resolvers/device-operation.ts';
 import type { SharedContext, SharedReader, SharedTransaction, SharedWriter } from '../../resolvers/shared-context.ts';
+import { adopted } from '../../resolvers/typed/app-objects.ts';
 import { writeTools } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppCall, ResolverFailedError, reportFailures } from './app-code.ts';
@@ -201,7 +202,8 @@ export class MutationRun implements SharedTransaction {
   #executed(field: SelectedField, value: unknown): FormattedExecutionResult {
     const execution = new Execution(this.#writer);
     execution.holes = [];
-    const result = execution.run([this.#plan.planned({ ...field, resolve: () => value })]);
+    const resolve = () => (this.#custom.has(field) ? adopted(value, field.type, this.#writer.context) : value);
+    const result = execution.run([this.#plan.planned({ ...field, resolve })]);
     reportFailures(execution.holes);
     for (const { reason, path, isNonNull } of execution.holes) this.#holes.push(holeError(reason, path, isNonNull));
     return result;

@@ -114,7 +114,8 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     const shared = mapMembers(type.shared ?? {}, ({ output }) => output);
     const mark = marksPending(type) && { _pending: 'Boolean!' };
     const fields = () => mapMembers({ ...type.fields, ...shared, ...mark }, outputOf);
-    if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
+    if (type.is === 'interface')
+      return new GraphQLInterfaceType({ name, fields, extensions: { ofPage: resolvers?.[name] } });
     const isNode = type.is === 'node' ? !type.lacksNode : type.is === 'attachment';
     const implied = isNode ? [manifest.names.Node] : [];
     const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));

@@ -7,7 +7,6 @@ import {
   type GraphQLTypeResolver,
   isAbstractType,
   isObjectType,
-  isSpecifiedDirective,
   parseType,
   typeFromAST,
 } from 'graphql';
@@ -15,6 +14,7 @@ import type { Context } from '../../resolvers/context.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { isTypedDocument } from '../extension.ts';
 import { mapValues } from '../narrowed-schema.ts';
+import { isBorrowed } from '../own-schema.ts';
 import type { FieldScope } from './field-resolvers.ts';
 
 export function completed(schema: GraphQLSchema, scope: FieldScope): GraphQLSchema {
@@ -22,10 +22,12 @@ export function completed(schema: GraphQLSchema, scope: FieldScope): GraphQLSche
   describeStoredTypes(schema, scope);
   for (const declared of Object.values(sdl.getTypeMap()).filter(isAbstractType)) {
     const type = schema.getType(declared.name);
-    if (isAbstractType(type)) type.resolveType = typeResolver(declared, scope);
+    if (!isAbstractType(type)) continue;
+    type.resolveType = typeResolver(declared, scope, isBorrowed(declared) ? type.resolveType : undefined);
   }
   const config = schema.toConfig();
-  const directives = sdl.getDirectives().filter((one) => !isSpecifiedDirective(one) && !schema.getDirective(one.name));
+  // The app has written only the declarations that have a place.
+  const directives = sdl.getDirectives().filter((one) => one.astNode?.loc && !schema.getDirective(one.name));
   return new GraphQLSchema({
     ...config,
     directives: [...config.directives, ...directives.map((one) => directiveIn(schema, one))],
@@ -41,10 +43,10 @@ function describeStoredTypes(schema: GraphQLSchema, { sdl, definitions }: FieldS
     const declared = sdl.getType(name);
     const type = schema.getType(name);
     if (!isObjectType(declared) || !isObjectType(type)) continue;
-    Object.assign(type, { description: declared.description, astNode: declared.astNode });
+    if (!isBorrowed(declared)) Object.assign(type, { description: declared.description, astNode: declared.astNode });
     const { _id: declaredId } = declared.getFields();
     const { _id: id } = type.getFields();
-    if (declaredId && id)
+    if (declaredId && !isBorrowed(declaredId) && id)
       Object.assign(id, { type: sameIn(schema, declaredId.type), description: declaredId.description });
   }
 }
@@ -55,18 +57,21 @@ function directiveIn(schema: GraphQLSchema, directive: GraphQLDirective): GraphQ
   return new GraphQLDirective({ ...config, args });
 }
 
+type TypeResolver = GraphQLTypeResolver<unknown, Context>;
+
 /** The app's `__resolveType` comes first, as it may show the documents of one collection as several types. */
-function typeResolver(type: GraphQLAbstractType, scope: FieldScope): GraphQLTypeResolver<unknown, Context> {
+function typeResolver(type: GraphQLAbstractType, scope: FieldScope, generated?: TypeResolver | null): TypeResolver {
   const { sdl, maps, contextOf } = scope;
   const resolveType = maps.typeTest(type, '__resolveType');
   const tests = sdl.getPossibleTypes(type).map((one) => ({ name: one.name, test: maps.typeTest(one, '__isTypeOf') }));
-  return (value, context, info) => {
+  return (value, context, info, abstract) => {
     const document = isTypedDocument(value, context) ? value : undefined;
     const given = [document ? resolverDocument(document) : value, contextOf(context), info];
-    const orOther = (name: unknown): string | undefined => {
+    const orOther = (name: unknown): ReturnType<TypeResolver> => {
       if (typeof name === 'string') return name;
       const tested = tests.find(({ test }) => test?.(...given) === true);
-      return tested?.name ?? document?.definition.type ?? Object(value).__typename;
+      const known = tested?.name ?? document?.definition.type ?? Object(value).__typename;
+      return known ?? generated?.(value, context, info, abstract);
     };
     const name = resolveType?.(...given);
     return name instanceof Promise ? name.then(orOther) : orOther(name);

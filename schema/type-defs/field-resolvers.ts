@@ -6,6 +6,8 @@ import { Source } from '../../resolvers/streams.ts';
 import { isAsyncIterable, PublishedEvent, publishedEvents } from '../../resolvers/typed/published-events.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { shared } from '../../resolvers/typed/shared-resolver.ts';
+import { ownFieldsOf } from '../own-schema.ts';
+import { hasMerges } from './merges-directive.ts';
 import type { GivenResolver, ResolverMaps, ServerResolver } from './resolver-maps.ts';
 import { placeOf } from './sdl.ts';
 import type { ServerContexts } from './server-context.ts';
@@ -37,9 +39,10 @@ export type Resolutions = ReadonlyMap<Field, Resolution>;
 export function resolutionsOf(types: readonly GraphQLObjectType[], scope: FieldScope): Resolutions {
   const resolutions = new Map<Field, Resolution>();
   for (const type of types) {
-    for (const field of Object.values(type.getFields())) {
+    for (const field of ownFieldsOf(type)) {
       const resolution = resolutionOf(type, field, scope);
-      const extensions = { ...scope.maps.extensionsOf(type, field.name), ...resolution.extensions };
+      const merges = hasMerges(field) && { merges: true };
+      const extensions = { ...scope.maps.extensionsOf(type, field.name), ...merges, ...resolution.extensions };
       resolutions.set(field, { ...resolution, extensions });
     }
   }

@@ -28,14 +28,17 @@ import type { Context } from '../../resolvers/context.ts';
 import type { Builder } from '../builder/builder.ts';
 import { addInterface } from '../builder/views.ts';
 import { defaultOf } from '../graphql-versions.ts';
+import { isBorrowed, ownFieldsOf } from '../own-schema.ts';
 import { addUploadScalar } from '../upload-scalar.ts';
 import { type FieldScope, fixedFields, type Resolutions } from './field-resolvers.ts';
+import { uploadNames } from './sdl.ts';
 
 /** Pothos finds types by name at run time. These types let the compiler accept any name. */
 type AnyNames = PothosSchemaTypes.ExtendDefaultTypes<{
   Context: Context;
   DefaultFieldNullability: false;
   Objects: Record<string, unknown>;
+  Interfaces: Record<string, unknown>;
   Inputs: Record<string, unknown>;
   Scalars: Record<string, { Input: unknown; Output: unknown }>;
 }>;
@@ -48,9 +51,6 @@ interface OutputFields
   extends Pick<PothosSchemaTypes.RootFieldBuilder<AnyNames, unknown, 'Object'>, 'listRef' | 'arg'> {
   field(options: object): FieldMap[string];
 }
-
-/** What graphql-upload and Yoga call the scalar of files. */
-const uploadNames: readonly string[] = ['Upload', 'File'];
 
 interface Declaration<Node> {
   readonly description?: string | null | undefined;
@@ -87,12 +87,24 @@ export class PothosTypes {
   }
 
   add(type: GraphQLNamedType): void {
+    // The app may only add to a collection's type.
+    if (isBorrowed(type) && !this.#isStored(type)) return;
     if (isScalarType(type)) this.#addScalar(type);
     else if (isEnumType(type)) this.#addEnum(type);
     else if (isObjectType(type)) this.#addObject(type);
     else if (isInterfaceType(type)) this.#addInterface(type);
     else if (isInputObjectType(type)) this.#addInput(type);
     else this.#addUnion(type);
+  }
+
+  #isStored({ name }: GraphQLNamedType): boolean {
+    return this.#scope.definitions.collections.some(({ type }) => type === name);
+  }
+
+  /** A borrowed interface is `Node`, which a collection's type implements by itself. */
+  #interfacesOf(type: GraphQLObjectType | GraphQLInterfaceType) {
+    const interfaces = type.getInterfaces().filter((one) => !isBorrowed(one) || !this.#isStored(type));
+    return interfaces.map((one) => (isBorrowed(one) ? one.name : this.#interfaceRef(one)));
   }
 
   #addScalar(type: GraphQLScalarType): void {
@@ -134,17 +146,17 @@ export class PothosTypes {
   #addInterface(type: GraphQLInterfaceType): void {
     this.#open.interfaceType(this.#interfaceRef(type), {
       ...described(type),
-      interfaces: type.getInterfaces().map(this.#interfaceRef),
+      interfaces: this.#interfacesOf(type),
       fields: this.#fieldsOf(type),
     });
   }
 
   #addObject(type: GraphQLObjectType): void {
     const builder = this.#open;
-    const { sdl, definitions } = this.#scope;
-    const isStored = definitions.collections.some((one) => one.type === type.name);
+    const { sdl } = this.#scope;
+    const isStored = this.#isStored(type);
     const fields = this.#fieldsOf(type, isStored ? fixedFields : []);
-    const interfaces = type.getInterfaces().map(this.#interfaceRef);
+    const interfaces = this.#interfacesOf(type);
     if (type === sdl.getQueryType()) builder.queryFields(fields);
     else if (type === sdl.getMutationType()) builder.mutationFields(fields);
     else if (type === sdl.getSubscriptionType()) builder.subscriptionFields(fields);
@@ -156,7 +168,7 @@ export class PothosTypes {
   }
 
   #fieldsOf(type: GraphQLObjectType | GraphQLInterfaceType, leftOut: readonly string[] = []) {
-    const fields = Object.values(type.getFields()).filter(({ name }) => !leftOut.includes(name));
+    const fields = ownFieldsOf(type).filter(({ name }) => !leftOut.includes(name));
     return (t: OutputFields): FieldMap => byName(fields, (field) => this.#field(field, t));
   }
 

@@ -5,15 +5,14 @@ import {
   type GraphQLResolveInfo,
   type GraphQLSchema,
   isAbstractType,
-  isEnumType,
   isInterfaceType,
+  isLeafType,
   isObjectType,
-  isScalarType,
 } from 'graphql';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import type { OwnSchema, ResolverMap } from '../../definitions/own-schema.ts';
 import type { SharedResolver } from '../../resolvers/typed/shared-tools.ts';
-import { usualRootNames } from '../own-schema.ts';
+import { isBorrowed, ownFieldsOf, usualRootNames } from '../own-schema.ts';
 
 export type ServerResolver = (parent: unknown, args: object, context: object, info: GraphQLResolveInfo) => unknown;
 
@@ -110,16 +109,18 @@ export class ResolverMaps {
       const names = types.map(({ name }) => name);
       return [`${place}: typeDefs has no such type: ${suggestion(typeName, names)}`];
     }
-    if (isScalarType(type) || isEnumType(type)) return [];
+    if (isLeafType(type) && isBorrowed(type))
+      return [`${place}: this type is generated: remove it here, or declare your own in typeDefs`];
+    if (isLeafType(type)) return [];
     if (mapName === 'resolvers' && this.usualName(type) !== typeName)
       return [`${place}: devices know the root types by their usual names: call it ${this.usualName(type)} there`];
-    const fields = isObjectType(type) || isInterfaceType(type) ? Object.keys(type.getFields()) : [];
+    const fields = isObjectType(type) || isInterfaceType(type) ? ownFieldsOf(type).map(({ name }) => name) : [];
     const known = [...fields, isAbstractType(type) ? '__resolveType' : '__isTypeOf'];
     return Object.entries(members).flatMap(([field, given]) => {
       if (given === undefined || (mayHaveMore && !known.includes(field))) return [];
       const problem = known.includes(field)
         ? this.#problemOf(mapName, type, field, given)
-        : `typeDefs has no such field: ${suggestion(field, known)}`;
+        : `typeDefs has no such field: ${isBorrowed(type) ? `add it with extend type ${typeName}` : suggestion(field, known)}`;
       return problem === undefined ? [] : `${place}.${field}: ${problem}`;
     });
   }

@@ -17,6 +17,7 @@ import {
   visit,
 } from 'graphql';
 import { DefinitionError } from '../../common/errors.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import { describeFailure } from '../../definitions/error-place.ts';
 import type { OwnSchema, TypeDocument } from '../../definitions/own-schema.ts';
 
@@ -29,37 +30,25 @@ export function placeOf(node: ASTNode | null | undefined): string {
 }
 
 /** @throws {DefinitionError} */
-export function documentsOf({ typeDefs }: OwnSchema): readonly DocumentNode[] {
+export function documentsOf({ typeDefs }: OwnSchema, { collections }: Definitions): readonly DocumentNode[] {
   const documents = typeDefs.flatMap((given, index) => {
     const text = textOf(given);
     const name = typeDefs.length === 1 ? 'typeDefs' : `typeDefs[${index}]`;
     return text.trim() === '' ? [] : parsed(new Source(text, name));
   });
-  return lacksUpload(documents) ? [...documents, parse('scalar Upload', { noLocation: true })] : documents;
-}
-
-/** Apollo Server 2 declared this scalar by itself, so the SDL of such an app uses it without a declaration. */
-function lacksUpload(documents: readonly DocumentNode[]): boolean {
-  const definitions = documents.flatMap((document) => document.definitions);
-  const isDeclared = definitions.some((node) => isTypeDefinitionNode(node) && node.name.value === 'Upload');
-  return !isDeclared && firstUseOf('Upload', documents)?.kind === Kind.NAMED_TYPE;
-}
-
-/**
- * Declares those of these types that the documents only extend, because GraphQL extends only what is declared.
- * @param generated the names of object types that the server has without `typeDefs`
- */
-export function withExtendedTypes(
-  documents: readonly DocumentNode[],
-  generated: readonly string[],
-): readonly DocumentNode[] {
-  const definitions = documents.flatMap((document) => document.definitions);
-  const declared = new Set(definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value));
-  const extended = new Set(
-    definitions.filter((node) => node.kind === Kind.OBJECT_TYPE_EXTENSION).map(({ name }) => name.value),
+  const lacking = uploadNames.filter(
+    (name) => isOnlyUsed(name, documents) && !collections.some(({ type }) => type === name),
   );
-  const lacking = generated.filter((name) => extended.has(name) && !declared.has(name));
-  return [...lacking.map((name) => parse(`type ${name}`, { noLocation: true })), ...documents];
+  return [...documents, ...lacking.map((name) => parse(`scalar ${name}`, { noLocation: true }))];
+}
+
+/** What graphql-upload and Yoga call the scalar of files. Apollo Server 2 declared it by itself. */
+export const uploadNames: readonly string[] = ['Upload', 'File'];
+
+function isOnlyUsed(name: string, documents: readonly DocumentNode[]): boolean {
+  const definitions = documents.flatMap((document) => document.definitions);
+  const isDeclared = definitions.some((node) => isTypeDefinitionNode(node) && node.name.value === name);
+  return !isDeclared && firstUseOf(name, documents)?.kind === Kind.NAMED_TYPE;
 }
 
 /** The tag `gql` strips a document's nodes of their lines, so its text is parsed anew. */
@@ -86,13 +75,14 @@ function parsed(source: Source): DocumentNode {
 
 /**
  * Merges the documents as Apollo Server and Yoga do, so a type may be extended or declared in several of them.
+ * @param borrowed the functions and values of the generated scalars and enums that the documents declare
  * @throws {DefinitionError}
  */
-export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema): GraphQLSchema {
+export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema, borrowed: IResolvers): GraphQLSchema {
   try {
     const bare = makeExecutableSchema({ typeDefs: [...documents] });
     // Default values depend on the functions of scalars, and on the values that stand for an enum's names.
-    const leaves = Object.entries({ ...own.resolvers, ...own.serverResolvers }).filter(([name, given]) => {
+    const leaves = Object.entries({ ...own.resolvers, ...own.serverResolvers, ...borrowed }).filter(([name, given]) => {
       const type = bare.getType(name);
       return given !== undefined && (isScalarType(type) || isEnumType(type));
     });

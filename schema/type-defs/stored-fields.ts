@@ -25,6 +25,7 @@ import { idField, idsField, shownNames } from '../../definitions/names.ts';
 import { hasItems, referenceIn } from '../../definitions/values.ts';
 import { storedPath } from '../../replica/query/filters/fields.ts';
 import type { Relation } from '../../resolvers/manifest.ts';
+import { isBorrowed } from '../own-schema.ts';
 
 export type StoredField =
   | { readonly kind: 'property'; readonly property: string }
@@ -137,6 +138,7 @@ function fits(type: GraphQLOutputType, stored: FieldDefinition): boolean {
   if (isListType(nullable)) return hasItems(stored) && fits(nullable.ofType, stored.of);
   if (hasItems(stored)) return false;
 
+  if (stored.kind === 'attachment' && isBorrowed(nullable) && !isLeafType(nullable)) return true;
   if (stored.kind === 'map' || stored.kind === 'mapOf') return !isLeafType(nullable);
   if (isEnumType(nullable)) {
     const values = nullable.getValues().map(({ value }) => value);

@@ -18,18 +18,26 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import type { OwnSchema } from '../../definitions/own-schema.ts';
 import type { IssueToken } from '../../definitions/tool-types.ts';
 import type { DeclaredTypes } from '../own-schema.ts';
+import { borrow, type GeneratedSchema } from './borrowed-types.ts';
 import { completed } from './completion.ts';
 import { type FieldScope, resolutionsOf } from './field-resolvers.ts';
+import { mergesName, withMerges } from './merges-directive.ts';
 import { PothosTypes } from './pothos-types.ts';
 import { ResolverMaps } from './resolver-maps.ts';
-import { documentsOf, placeOf, schemaOf, withExtendedTypes } from './sdl.ts';
+import { documentsOf, placeOf, schemaOf } from './sdl.ts';
 import { serverContexts } from './server-context.ts';
 
 /** @throws {DefinitionError} lists all faults, one per line, each with its place */
-export function readTypeDefs(own: OwnSchema, definitions: Definitions, issueToken: IssueToken): DeclaredTypes {
-  const documents = documentsOf(own);
-  const generated = ['Query', 'Mutation', 'Subscription', ...definitions.collections.map(({ type }) => type)];
-  const sdl = schemaOf(withExtendedTypes(documents, generated), own);
+export function readTypeDefs(
+  own: OwnSchema,
+  definitions: Definitions,
+  issueToken: IssueToken,
+  generated: GeneratedSchema,
+): DeclaredTypes {
+  const documents = withMerges(documentsOf(own, definitions));
+  const borrowing = borrow(documents, own, definitions, generated);
+  const sdl = schemaOf(borrowing.documents, own, borrowing.leaves);
+  borrowing.mark(sdl);
   const undecided = undecidedApi(documents, sdl, definitions);
   const misfits = faultsOf(sdl, definitions);
   if (misfits.length > 0) refuse([...misfits, ...undecided]);
@@ -86,7 +94,12 @@ function directiveWarnings(documents: readonly DocumentNode[], sdl: GraphQLSchem
   const firstUses = new Map<string, DirectiveNode>();
   const Directive = (node: DirectiveNode): void => {
     const directive = sdl.getDirective(node.name.value);
-    if (directive && !isSpecifiedDirective(directive) && !firstUses.has(directive.name))
+    if (
+      directive &&
+      !isSpecifiedDirective(directive) &&
+      directive.name !== mergesName &&
+      !firstUses.has(directive.name)
+    )
       firstUses.set(directive.name, node);
   };
   for (const document of documents) visit(document, { Directive });

@@ -24,6 +24,7 @@ export function addAttachment(builder: Builder): void {
   });
 
   builder.objectType('Attachment', {
+    extensions: { is: 'attachment' },
     interfaces: ['Node'],
     description:
       'The token is small and syncs with its document; the bytes stay where they were uploaded until they are fetched.',
