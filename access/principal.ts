@@ -5,6 +5,8 @@ export interface Principal {
   /** Undefined if nobody is signed in. */
   readonly subject: string | undefined;
   readonly roles: readonly string[];
+  /** Those of `roles` that the token gives. Undefined if no document has ever added to them. */
+  readonly tokenRoles?: readonly string[];
   /** True for the holder of the admin secret, who passes every rule. */
   readonly isAdmin: boolean;
   /** The claims of the token, with which rules compare documents. */

@@ -26,13 +26,13 @@ export function usedBy(definitions: Definitions): Used {
   return { roles: [...roles], claims: [...claims.values()] };
 }
 
-/** Removes from principals the roles and claims that no rule uses. */
+/** Removes from principals the roles and claims that no rule uses, and the roles of documents, which may change. */
 export function withoutUnused(definitions: Definitions): (principal: Principal) => Principal {
   const { roles, claims } = usedBy(definitions);
   const names = new Set(claims.map(([name]) => name));
   return (principal) => ({
     ...principal,
-    roles: roles.filter((role) => principal.roles.includes(role)),
+    roles: roles.filter((role) => (principal.tokenRoles ?? principal.roles).includes(role)),
     claims: Object.fromEntries(Object.entries(principal.claims).filter(([name]) => names.has(name))),
   });
 }

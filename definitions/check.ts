@@ -10,6 +10,7 @@ import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkOwnSchema } from './check-own-schema.ts';
 import { checkPlugins, checkPothos } from './check-plugins.ts';
+import { checkRoles, withIndexOfRoles } from './check-roles.ts';
 import { checkAccess, checkFieldRules } from './check-rules.ts';
 import { checkSchedules } from './check-schedules.ts';
 import { checkSinks } from './check-sinks.ts';
@@ -66,11 +67,13 @@ export function checkDefinitions(source: unknown): Definitions {
   checkNames(collections, faults);
   const givenOptions = siteOptions in source ? source[siteOptions] : undefined;
   const options = checkOptions(givenOptions, Object.keys(source), others, faults);
+  const givenRoles = isRecord(givenOptions) ? givenOptions.roles : undefined;
+  const roles = checkRoles(givenRoles, { collections, spokes: options.spokes }, Object.keys(source), faults);
   if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
   const { nonNull, readDefaults } = options.api;
   return definitionsOf(
     nonNull ? collections.map((one) => ({ ...one, nonNull, impliesDefaults: readDefaults })) : collections,
-    options,
+    { ...options, roles },
   );
 }
 
@@ -88,6 +91,7 @@ type CheckedOptions = Pick<
   | 'schedules'
   | 'spokes'
   | 'deviceClaims'
+  | 'roles'
 >;
 
 const siteOptionNames = [
@@ -105,6 +109,7 @@ const siteOptionNames = [
   'schedules',
   'spokes',
   'deviceClaims',
+  'roles',
 ];
 const apiOptionNames = ['generated', 'generic', 'nonNull', 'readDefaults', 'maskErrors'] as const;
 const collectionOptionNames = [
@@ -301,10 +306,11 @@ const isMigrate = (value: unknown): value is CollectionDefinition['migrate'] => 
 
 function definitionsOf(collections: readonly CollectionDefinition[], options: CheckedOptions): Definitions {
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
+  const sorted = withIndexOfRoles(options.roles, indexesOf(collections));
   return {
     collections,
     indexes: [
-      ...withIndexesOfExpiry(collections, withCountsMarked(collections, indexesOf(collections))),
+      ...withIndexesOfExpiry(collections, withCountsMarked(collections, sorted)),
       ...collections.flatMap(textIndexOf),
       ...collections.flatMap(incompleteIndexOf),
     ],

@@ -250,6 +250,16 @@ export interface PothosOptions {
   readonly plugins: readonly string[];
 }
 
+/** The documents that give users roles. Fields are named by the keys under which documents store them. */
+export interface RolesDefinition {
+  readonly collection: string;
+  /** The field with the user's id, or `_id`. */
+  readonly subject: string;
+  readonly role: string;
+  /** A string or an enumeration, or a list or set of them. */
+  readonly roleField: FieldDefinition;
+}
+
 export interface Definitions {
   readonly collections: readonly CollectionDefinition[];
   readonly indexes: readonly IndexDefinition[];
@@ -261,6 +271,8 @@ export interface Definitions {
   readonly federation?: { readonly builtIn: boolean } | undefined;
   /** Undefined if the site keeps no versions. */
   readonly history?: { readonly days: number; readonly bytes: number } | undefined;
+  /** Undefined if only tokens give roles. */
+  readonly roles?: RolesDefinition | undefined;
   /** The claims of a cookie that its user's device gets, besides `sub`. */
   readonly deviceClaims?: readonly string[] | undefined;
   /** The app's `typeDefs` with its two resolver maps. Undefined if it has no `typeDefs`. */

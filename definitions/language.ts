@@ -7,6 +7,7 @@ import type { FieldDefinitions, IfRemoved } from './definitions.ts';
 import type { Migrate } from './document-types.ts';
 import type { BuilderOptions, Extend } from './extension.ts';
 import type { ResolverMap, TypeDefs } from './own-schema.ts';
+import type { RolesSource } from './roles-language.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
 import type { ServerResolvers } from './server-resolvers.ts';
@@ -170,6 +171,11 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
   readonly history?: { readonly days: number; readonly bytes?: number | undefined } | undefined;
   /** Makes the schema a subgraph of Apollo Federation. With `builtIn: false`, its SDL has only your root fields. */
   readonly federation?: boolean | { readonly builtIn?: boolean | undefined } | undefined;
+  /**
+   * Gives a user the roles that the field `role` names in each document whose field `subject` is their id, beside those
+   * of their token. A change of these documents holds at once.
+   */
+  readonly roles?: RolesSource<Sources> | undefined;
   /** The rules of all collections without a definition. */
   readonly otherCollections?: { readonly access: Access<FieldDefinitions> };
   /** Your own schema as SDL. A type with the name of a collection's type shows that collection's documents. */

@@ -1,4 +1,4 @@
-/** The checks of written values: `min`, `max`, `scale`, `minLength`, `maxLength`, `pattern`, and the formats of texts. */
+/** The checks of written values: `min`, `max`, `scale`, `minLength`, `maxLength`, `pattern`, and text formats. */
 import { sortKey } from '../replica/values/forms.ts';
 import { compareValues, type Value } from '../replica/values/value.ts';
 import type { FieldDefinition, ScalarDefinition, ValueChecks } from './definitions.ts';

@@ -45,14 +45,15 @@ function canReadBack({ name, access = noRules }: CollectionDefinition, isOnCreat
 /**
  * The members of a manifest that hold claims and roles.
  * @param ofFields the claims that the device writes into fields
+ * @param needsRoles whether shared resolvers may read them, or the page cannot find them in its token
  */
 export function manifestClaims(
   { definitions, principal }: User,
   ofFields: readonly Path[],
-  hasSharedResolvers: boolean,
+  needsRoles: boolean,
 ): Pick<Manifest, 'claims' | 'roles' | 'cookie'> {
   const { claims, roles } = principal;
-  if (!hasSharedResolvers) return { claims: claimsAt(claims, ofFields) };
+  if (!needsRoles) return { claims: claimsAt(claims, ofFields) };
   if (!principal.isByCookie) return { claims: jsonFromValue(lastingClaims(claims)), roles };
   const paths = [...namedClaims(definitions).map((name) => [name]), ...ofFields];
   const wholeClaims = paths.filter(({ length }) => length === 1).flat();

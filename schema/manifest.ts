@@ -51,7 +51,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     subject: principal.subject ?? null,
     isAdmin: principal.isAdmin,
     isUnlimited: rights.isUnlimited,
-    ...manifestClaims(options, claims, hasSharedResolvers(options.schema)),
+    ...manifestClaims(options, claims, hasSharedResolvers(options.schema) || options.definitions.roles !== undefined),
     ...(options.definitions.history && { canUndo: true as const }),
     ...(!options.definitions.api.maskErrors && { showsErrors: true as const }),
     ...(unreadable.length > 0 && { unreadable }),

@@ -173,6 +173,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
   const inspected = { replica, execution, deprecations, failures, schedules: jobs.schedules, links: sites.links };
   const inspector = new Inspector({ ...system, ...parts, ...inspected, sharedAddress });
   closers.use(inspector);
+  const presentRightsOf = (principal: Principal) => rightsOf(execution.roles.of(principal));
   const isReady = () => attachments.isReady && sites.awaited() === undefined;
   return new Router({
     policy,
@@ -203,12 +204,12 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
     budget,
     costs,
     pace: system.pace,
-    plugged: parts.plug?.({ execution, documents, spending, rightsOf, replica }),
+    plugged: parts.plug?.({ execution, definitions, documents, spending, rightsOf, replica }),
     attachmentsHandler: onFirstRequest(async () =>
       (await loadAttachments()).attachmentsHandler({
         replica,
         attachments,
-        rightsOf,
+        rightsOf: presentRightsOf,
         beginUploads,
         logger,
         uploaded: (request, principal, outcome) => audit?.upload({ principal, address: addressOf(request) }, outcome),
@@ -232,6 +233,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
       replica,
       definitions,
       identity,
+      roles: execution.roles,
       rightsOf: parts.siteRights.ofEvents,
       costs,
       dismissals,
@@ -245,7 +247,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
     devSignInHandler: system.dev && devSignInHandler(system.dev.consoleTicket, configuration.identity.adminSecret),
     backups: new Backups({ replica, copies: parts.backups.copies, definitions, audit, timers, logger }),
     passRoutes: passRoutesOf({ ...parts, policy, admission: sites.admission, costs, execution, isReady }),
-    siteProbeRoute: siteProbeRoute({ replica, rightsOf, isReady }),
+    siteProbeRoute: siteProbeRoute({ replica, rightsOf: presentRightsOf, isReady }),
     appRoutes: appRoutesOf(configuration.routes ?? {}, { policy, budget, logger }),
     pageHandler: pageHandlerOf(configuration),
     beginUploads,

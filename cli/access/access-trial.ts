@@ -1,6 +1,7 @@
 /** Tries what a principal may do with sample documents, without a server. `npx tideline test-access` asks. */
 
 import type { AttachmentAccess } from '../../access/attachments.ts';
+import { withGrantedRoles } from '../../access/granted-roles.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { Principal } from '../../access/principal.ts';
@@ -47,7 +48,9 @@ export interface Verdict {
 }
 
 /** Judges as the server does for `viewAs`. @throws {TypeMismatchError} the action cannot be done */
-export function verdictOn(trial: Trial, definitions: Definitions, documents: SampleDocuments): Verdict {
+export function verdictOn(asked: Trial, definitions: Definitions, documents: SampleDocuments): Verdict {
+  const { roles } = definitions;
+  const trial = roles ? { ...asked, principal: withGrantedRoles(roles, documents, asked.principal) } : asked;
   const { principal, collection, id, action } = trial;
   const rights = rightsByRules(definitions)({ ...principal, viewed: 'explained' });
   const refusal = refusalOf(trial, rights, definitions, documents);

@@ -89,7 +89,10 @@ export function bindResolvers(api: Api): void {
   const { schema, definitions, manifest, principal } = api;
   const { names } = manifest;
   bind(schema.getQueryType(), {
-    [names.viewer]: [() => principal, members('subject')],
+    [names.viewer]: [
+      () => principal,
+      manifest.roles || manifest.cookie ? members('subject', 'roles') : members('subject'),
+    ],
     [names.node]: (_, { id }: { id: string }, context) => nodeOf(id, context, api),
     [names.nodes]: (_, { ids }: { ids: string[] }, context) => ids.map((id) => nodeOf(id, context, api)),
   });

@@ -11,7 +11,7 @@ export function addViewer(builder: Builder): void {
     description: 'Who the server takes you for.',
     fields: (t) => ({
       subject: t.exposeID('subject', { nullable: true, description: 'Null where nobody is signed in.' }),
-      roles: t.exposeStringList('roles', { description: 'The roles in the token, with which the rules agree or not.' }),
+      roles: t.exposeStringList('roles', { description: 'The roles that the token and documents give.' }),
       isAdmin: t.exposeBoolean('isAdmin', { description: 'True for the holder of the admin secret.' }),
       expiresAt: t.expose('expiresAtMilliseconds', {
         type: 'DateTime',

@@ -35,6 +35,7 @@ import type { LogEnd } from './log-end.ts';
 import { Mutations } from './mutations.ts';
 import { Preparer } from './preparer.ts';
 import { PresenceOperations } from './presence-operations.ts';
+import { type PresentRoles, presentRoles } from './present-roles.ts';
 import { runBased, waitForTokens } from './roaming.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import { SubscriptionStarter } from './subscription-starter.ts';
@@ -81,6 +82,7 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
 }
 
 export class Execution {
+  readonly roles: PresentRoles;
   readonly #options: ExecutionOptions;
   readonly #preparer: Preparer;
   readonly #runner: Runner;
@@ -95,6 +97,7 @@ export class Execution {
 
   constructor(options: ExecutionOptions) {
     this.#options = options;
+    this.roles = presentRoles(options.definitions, options.replica);
     this.#preparer = new Preparer(options);
     this.#runner = new Runner(options);
     this.#mutations = new Mutations(options, this.#runner);
@@ -116,7 +119,8 @@ export class Execution {
       subscriptions: this.#subscriptions,
       watched: new WatchedQueries({ ...options, runner: this.#runner }, this.#explainer),
       rooms: this.#presence,
-      reach: (prepared) => this.#reach(prepared),
+      roles: this.roles,
+      reach: ({ request }) => this.reach(request),
       secretsFor: (prepared) => this.#secretsFor(prepared),
     });
   }
@@ -277,10 +281,11 @@ export class Execution {
     this.#options.spending?.admit(operation, request);
     const judged = earlier && withLastContact(earlier, request, this.#options.now());
     const write = judged && this.#writeOf(judged, request);
-    const work = () =>
+    const run = () =>
       this.#runner.metered(request, () =>
-        isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),
+        isMutation ? this.#mutate(operation, request, write) : this.#query(operation, request),
       );
+    const work = () => this.roles.ready(request.principal)?.then(run) ?? run();
     const based =
       earlier?.basedOn || earlier?.after ? () => runBased(this.#options.replica, earlier, request, work) : work;
     const waited = () => {
@@ -290,6 +295,11 @@ export class Execution {
     const { logEnd } = this.#options;
     // A mutation must keep its place among those of its batch.
     return logEnd && !isMutation && asksToCatchUp(request) ? logEnd.reach().then(waited) : waited();
+  }
+
+  #mutate(operation: Operation, request: OperationRequest, write: EarlierWrite | undefined): Promise<Result> {
+    actAs(request, this.roles.ofWriter(request.principal));
+    return this.#mutations.run(operation, request, write);
   }
 
   #writeOf(earlier: EarlierRequest, request: OperationRequest): EarlierWrite {
@@ -327,6 +337,9 @@ export class Execution {
     try {
       const tokens = tokensOf(request);
       if (tokens.length > 0) await this.#waitFor(tokens, request);
+      const indexed = this.roles.ready(request.principal);
+      if (indexed !== undefined) await indexed;
+      actAs(request, this.roles.of(request.principal));
       result = await this.#runner.metered(request, () => this.#presence.set(operation, request));
     } catch (error) {
       result = this.#runner.failed([error]);
@@ -357,11 +370,14 @@ export class Execution {
     // It reads no documents, so it is answered before the replica is ready, too.
     if (operation.isIntrospection) return await runner.execute(operation, request, runner.schemaContextOf(request));
     using view = this.#options.replica.read();
+    actAs(request, this.roles.of(request.principal));
     const context = runner.contextOf(request, view);
     patience.begin(view);
     const executed = runner.execute(operation, request, context);
     const shown = executed instanceof Promise ? await executed : executed;
-    const indexed = patience.end();
+    // A resolver may have waited for a token in its arguments, and then read a later version.
+    const hasOtherRoles = executed instanceof Promise && this.roles.of(request.principal) !== request.principal;
+    const indexed = patience.end() ?? (hasOtherRoles ? this.#options.turns.later() : undefined);
     if (indexed === undefined) return shows(context.replica.tokenFor(view.token), shown, context.warnings);
     return indexed.then(() => runner.metered(request, () => this.#query(operation, request, patience)));
   }
@@ -374,8 +390,15 @@ export class Execution {
     return this.#starter.start(prepared, reader);
   }
 
-  #reach({ request }: Prepared): Promise<void> | undefined {
+  /** Resolves once the replica shows what the request's tokens show, and can look up its roles. */
+  reach(request: OperationRequest): Promise<void> | undefined {
     const tokens = this.#awaitedBy(request);
-    return tokens.length === 0 ? undefined : this.#waitFor(tokens, request);
+    const ready = () => this.roles.ready(request.principal);
+    return tokens.length === 0 ? ready() : this.#waitFor(tokens, request).then(ready);
   }
+}
+
+/** Changes the request itself, so that its reports and the decisions of `viewAs` have the roles that it ran with. */
+function actAs(request: OperationRequest, principal: Principal): void {
+  if (principal !== request.principal) Object.assign(request, { principal });
 }

@@ -3,9 +3,11 @@
 import { routerOf } from '../../access/audiences/router.ts';
 import { Member } from '../../access/live/members.ts';
 import type { Rights } from '../../access/rights.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import { PrivateSource, Source } from '../../resolvers/streams.ts';
-import type { Prepared } from '../operation/request.ts';
+import { Prepared } from '../operation/request.ts';
 import type { Result, SecretFinder } from '../operation/result.ts';
 import { usedNamesOf } from '../operation/used-names.ts';
 import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
@@ -15,6 +17,7 @@ import type { Reader, Subscriptions } from '../subscriptions/subscriptions.ts';
 import { asksForExplain } from './explainer.ts';
 import { EventExecutor, type EventServices } from './live-events.ts';
 import type { PresenceOperations } from './presence-operations.ts';
+import type { PresentRoles } from './present-roles.ts';
 import type { Events, WatchedQueries } from './watched-queries.ts';
 
 export interface StarterServices extends EventServices {
@@ -22,6 +25,8 @@ export interface StarterServices extends EventServices {
   readonly watched: WatchedQueries;
   readonly rooms: PresenceOperations;
   readonly presence: Presence;
+  readonly definitions: Definitions;
+  readonly roles: PresentRoles;
   readonly admissions?: Admissions | undefined;
   readonly warns: boolean;
   /** Resolves once the replica shows what the request's tokens show. */
@@ -62,6 +67,8 @@ export class SubscriptionStarter {
     subscriptions.check(keys.characters, reader.connection);
     const reached = this.#services.reach(prepared);
     if (reached !== undefined) await reached;
+    const present = this.#withPresentRoles(prepared);
+    if (present !== prepared) return await this.start(present, reader);
     if (request.extensions?.afterLive === true) await watched.caughtUp(reader);
     const bytes = waitingBytesOf(keys.characters + JSON.stringify(request.extensions ?? null).length);
     const admitted = admissions?.enter({ client: request.client, group: keys.execution ?? keys.topic, bytes });
@@ -84,7 +91,33 @@ export class SubscriptionStarter {
     } finally {
       if (!(started instanceof Subscription && started.subscriber)) member?.[Symbol.dispose]();
     }
+    const isRefused = started !== undefined && !(started instanceof Subscription) && started.errors !== undefined;
+    if (isRefused && (await this.#hadOtherRoles(start))) started = undefined;
     return started ?? (await this.start(prepared, reader));
+  }
+
+  #withPresentRoles(prepared: Prepared): Prepared {
+    const { operation, request } = prepared;
+    const principal = this.#services.roles.of(request.principal);
+    return principal === request.principal ? prepared : new Prepared(operation, { ...request, principal });
+  }
+
+  /** A resolver may refuse a subscription before it has waited for the token from which that resumes. */
+  async #hadOtherRoles({ prepared }: Start): Promise<boolean> {
+    if (this.#services.definitions.roles === undefined) return false;
+    const after = resumedToken(prepared.operation, prepared.request)?.after;
+    if (after !== undefined) await this.#isReached(after, operationLimits.tokenWaitMilliseconds);
+    return this.#withPresentRoles(prepared) !== prepared;
+  }
+
+  /** Call it in the turn that opens the subscription, which keeps the rights with which it began. */
+  #whileRolesLast<Opened extends Subscription | undefined>({ prepared, reader }: Start, opened: Opened): Opened {
+    if (opened === undefined || opened.isOver) return opened;
+    opened.held = this.#services.roles.hold(prepared.request.principal, () => {
+      opened.abandon();
+      reader.restart();
+    });
+    return opened;
   }
 
   /** Joins another user's topic, without running a resolver. @returns undefined unless an open topic shows the same */
@@ -103,21 +136,23 @@ export class SubscriptionStarter {
     if (after !== undefined && !(await this.#isReached(after))) return undefined;
     if (!reader.isWaiting() || this.#hasOtherRights(start)) return undefined;
     subscriptions.check(keys.characters, reader.connection);
-    return runner.metered(request, () => subscriptions.join(audience, reader, subscriber, after));
+    const joined = runner.metered(request, () => subscriptions.join(audience, reader, subscriber, after));
+    return this.#whileRolesLast(start, joined);
   }
 
   /** The resolver waits for any other token, or says what is wrong with it. */
-  async #isReached(token: string): Promise<boolean> {
+  async #isReached(token: string, milliseconds = 0): Promise<boolean> {
     try {
-      await this.#services.replica.waitFor(token, 0);
+      await this.#services.replica.waitFor(token, milliseconds);
       return true;
     } catch {
       return false;
     }
   }
 
-  /** Whether a field was retired while the subscription waited. */
+  /** Whether a field was retired, or the user's roles changed, while the subscription waited. */
   #hasOtherRights({ prepared, rights }: Start): boolean {
+    if (this.#withPresentRoles(prepared) !== prepared) return true;
     return this.#services.rightsOf(prepared.request.principal).key !== rights.key;
   }
 
@@ -150,7 +185,8 @@ export class SubscriptionStarter {
     const compressUnless = this.#services.secretsFor(prepared);
     const showsMerged = usedNamesOf(operation.document).fieldNames.has('merged');
     const asked = { operation, compressUnless, showsMerged, ...events };
-    return runner.metered(request, () => subscriptions.open(asked, reader, subscriber));
+    const opened = runner.metered(request, () => subscriptions.open(asked, reader, subscriber));
+    return this.#whileRolesLast(start, opened);
   }
 
   async #eventsOf(start: Start): Promise<Events | Result> {

@@ -123,7 +123,8 @@ export async function streamEvents(
     unreadMilliseconds: httpLimits.unreadAnswerMilliseconds,
   });
   const closed = new Promise<void>((resolve) => response.once('close', resolve));
-  const subscription = await subscribe({ connection, id: '', isWaiting: () => !response.closed });
+  const restart = () => void response.destroy();
+  const subscription = await subscribe({ connection, id: '', isWaiting: () => !response.closed, restart });
   if (!(subscription instanceof Subscription)) return subscription;
   response.once('close', () => subscription.leave());
   outlet.onLast = () => subscription.leave();
@@ -138,7 +139,7 @@ export async function streamEvents(
   }, socketLimits.signOfLifeMilliseconds);
   const looks = setInterval(() => connection.look(), socketLimits.lookMilliseconds);
   // Clients reconnect after a stream that breaks off, and then send a new token.
-  using _ = identity.hold({ principal, cookie: cookiesByRequest.get(response.req), refused: () => response.destroy() });
+  using _ = identity.hold({ principal, cookie: cookiesByRequest.get(response.req), refused: restart });
   const stream = {
     async dismiss() {
       connection.renewToken(subscription);

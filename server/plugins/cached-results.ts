@@ -63,7 +63,7 @@ export class ResultMarks {
   readonly #replica: Replica;
   readonly #request: OperationRequest;
   readonly #rights: Rights;
-  readonly #caller: string;
+  #caller: string;
   readonly #roles: string;
   /** The console and the commands act on what they read. */
   readonly #isAdmin: boolean;
@@ -82,6 +82,11 @@ export class ResultMarks {
     this.#caller = shortHash(JSON.stringify(asksForIdentities(request) ? [...caller, 'identify'] : caller));
     this.#roles = JSON.stringify(principal.roles);
     this.#isAdmin = principal.isAdmin || actsAsAdmin(request, rights);
+  }
+
+  /** Marks further results so that they fit no other request. */
+  disown(): void {
+    this.#caller = randomUUID();
   }
 
   /** The results so far are outdated. */

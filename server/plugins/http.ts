@@ -42,7 +42,7 @@ import { allRoughBytes } from '../traffic/json-pieces.ts';
 import { revalidated } from './entity-tags.ts';
 import { httpHooksOf, type Processor, parametersOf, streamHead } from './fetch-api.ts';
 import { isTemporaryStatus } from './later.ts';
-import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
+import { answerPlugged, type PluginServices, type Stream } from './operations.ts';
 import { QueuedWrites } from './queued-writes.ts';
 import { pluginError, withoutHttp } from './results.ts';
 
@@ -101,14 +101,14 @@ export class PluggedHttp implements GraphQLHandler {
 
   async #respond(context: Context, headers: HeaderList): Promise<void> {
     const { req, res, held, progress } = context;
-    const { plugins, logger } = this.#services;
+    const { plugins, execution, logger } = this.#services;
     if (res.headersSent) return;
     // Yoga takes an empty header for one that accepts everything.
     req.headers.accept = acceptedTypes(req.headers.accept).join() || 'none/none';
     if (held.body) Object.assign(req, { body: replacementOf(held.body) });
     setHeaders(res, [...headers, 'Cache-Control', 'no-store']);
     if (!makesUrl(req.headers.host)) return answerError(res, 'BAD_REQUEST', unusableHost);
-    const forPlugins = { principal: context.sender.principal, waitUntil: plugins.waitUntil };
+    const forPlugins = { principal: execution.roles.of(context.sender.principal), waitUntil: plugins.waitUntil };
     try {
       const asked = async () => this.#yoga.handleNodeRequestAndResponse(req, res, { ...context, ...forPlugins });
       const response = await asked().catch((error: unknown) => {
@@ -163,7 +163,7 @@ export class PluggedHttp implements GraphQLHandler {
     const { sender, held, progress, ...shown } = context;
     const { req, res } = context;
     const answer = (request: OperationRequest, subscribe: Transport['subscribe']) =>
-      new PluggedOperation(this.#services, request, shown, { run: (one) => execution.run(one), subscribe }).answer();
+      answerPlugged(this.#services, request, shown, { run: (one) => execution.run(one), subscribe });
     const inBatch = async (request: OperationRequest, parameters: GraphQLParams): Promise<Answer> => {
       const answered = areOrdinary(parameters) && (await answer(request, async () => ({ errors: [notBatched] })));
       return answered && 'result' in answered ? answered : { result: { errors: [notBatched] }, token: undefined };

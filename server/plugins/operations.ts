@@ -6,6 +6,7 @@ import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { patchBetween, patched } from '../../common/json-patch.ts';
 import type { Logger } from '../../common/logger.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { InterceptedAnswer, Transport } from '../execution/interceptor.ts';
 import { hasEvents, patchMessage } from '../execution/watched-queries.ts';
@@ -25,6 +26,7 @@ export interface PluginServices extends PassageServices {
   readonly plugins: Plugins;
   readonly logger: Logger;
   readonly replica: Replica;
+  readonly definitions: Definitions;
   readonly rightsOf: (principal: Principal) => Rights;
 }
 
@@ -41,7 +43,30 @@ export interface Stream {
 const forbidden =
   'a plugin puts in a result that was made for another caller, or before an erasure or a loss of rights: read its cache in onParams or onExecute';
 
-export class PluggedOperation {
+/** Runs an operation through the plugins. Never rejects. */
+export function answerPlugged(
+  services: PluginServices,
+  request: OperationRequest,
+  context: PluginContext,
+  transport: Transport,
+): Promise<InterceptedAnswer | Stream> {
+  const { execution, definitions, logger } = services;
+  const answer = (by: Transport) => {
+    const principal = execution.roles.of(request.principal);
+    return new PluggedOperation(services, { ...request, principal }, context, by).answer();
+  };
+  if (definitions.roles === undefined) return answer(transport);
+  // Plugins may decide by roles, so they too must wait for the request's tokens. The operation fails if that wait does.
+  const failing = (error: unknown): Transport => {
+    const result = { errors: [publicError(error, logger)] };
+    return { ...transport, run: async () => ({ result, token: undefined }), subscribe: async () => result };
+  };
+  return Promise.try(() => execution.reach(request))
+    .then(() => transport, failing)
+    .then(answer);
+}
+
+class PluggedOperation {
   readonly #services: PluginServices;
   readonly #request: OperationRequest;
   readonly #context: PluginContext;
@@ -117,6 +142,7 @@ export class PluggedOperation {
     const kind = prepared.operation.definition.operation;
     if (kind !== 'subscription' && !(this.#transport.watches && hasEvents(prepared))) {
       this.#own = await this.#transport.run(prepared);
+      this.#checkRoles();
       return this.#marks.marked(copyOf(this.#own.result), prepared.operation, this.#own.token);
     }
     if (this.#subscription) throw new Error('a plugin subscribes twice for one operation');
@@ -126,6 +152,7 @@ export class PluggedOperation {
     // A plugin may have given up waiting.
     if (this.#isAnswered) opened.leave();
     this.#subscription = opened;
+    this.#checkRoles();
     if (kind === 'subscription') {
       this.#events = this.#resultsIn(this.#inbox);
       return this.#events;
@@ -136,6 +163,12 @@ export class PluggedOperation {
     this.#rewritten = prepared.request.rewritten;
     const result = parsedResult(first.json, first.errors);
     return this.#marks.marked(result, prepared.operation, result.extensions?.causality?.token);
+  }
+
+  /** The execution looks up the roles again, so its result may have other rights than the plugins were told. */
+  #checkRoles(): void {
+    const { principal } = this.#request;
+    if (this.#services.execution.roles.of(principal) !== principal) this.#marks.disown();
   }
 
   #resultsIn(payloads: AsyncIterable<Payload>): Events {

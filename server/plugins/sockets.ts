@@ -13,7 +13,7 @@ import { requestError } from '../operation/graphql-errors.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import { httpHooksOf, parametersOf, streamHead } from './fetch-api.ts';
 import { isTemporaryStatus } from './later.ts';
-import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
+import { answerPlugged, type PluginServices, type Stream } from './operations.ts';
 import { pluginError, publicResult, withoutHttp } from './results.ts';
 
 /** What becomes of one operation. */
@@ -53,7 +53,8 @@ export function interceptors(services: PluginServices): (head: Head) => Intercep
     );
     return async (asked, transport, { authorization, connectionParams }) => {
       const progress: Progress = { asked, transport };
-      const context = { progress, connectionParams, principal: asked.principal, waitUntil: plugins.waitUntil };
+      const principal = execution.roles.of(asked.principal);
+      const context = { progress, connectionParams, principal, waitUntil: plugins.waitUntil };
       let result: ExecutionResult | AsyncIterable<ExecutionResult>;
       try {
         // Plugins tell their callers apart by the header of the token.
@@ -86,12 +87,7 @@ const operations = (services: PluginServices): Plugin<object, Context> => ({
   onParams: ({ setParamsHandler }) =>
     setParamsHandler(async ({ params, request, context: { progress, ...context } }) => {
       const asked = { ...progress.asked, ...params };
-      const answered = await new PluggedOperation(
-        services,
-        asked,
-        { ...context, request },
-        progress.transport,
-      ).answer();
+      const answered = await answerPlugged(services, asked, { ...context, request }, progress.transport);
       progress.answered = answered;
       return 'events' in answered ? answered.events : answered.result;
     }),

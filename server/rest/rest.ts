@@ -58,7 +58,7 @@ export function restHandler(options: RestOptions): RestHandler {
     if (!isRead || endpoint === undefined) {
       return answerError(response, 'NOT_FOUND', `nothing is at this path: ${openApiPath} lists what there is`);
     }
-    const read = endpoint.read(collection, sender.principal, searchOf(request));
+    const read = endpoint.read(collection, options.execution.roles.of(sender.principal), searchOf(request));
     return 'json' in read ? answerJson(response, 200, read.json) : stream(exchange, read.subscription, graphql);
   };
   return (request, response, sender, graphql) =>

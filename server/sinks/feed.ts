@@ -10,6 +10,7 @@ import type { Rights } from '../../access/rights.ts';
 import { isGranted } from '../../access/rule-list.ts';
 import {
   BadUserInputError,
+  ForbiddenError,
   HistoryUnavailableError,
   RateLimitedError,
   ReplicaBehindError,
@@ -27,6 +28,7 @@ import { awaitedErasures } from '../../replica/erasure/tombstones.ts';
 import type { EventCursor, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { isOpenTo } from '../../resolvers/open-collections.ts';
+import type { PresentRoles } from '../execution/present-roles.ts';
 import { acceptedTypes, eventStream } from '../http/accept.ts';
 import { cookiesByRequest } from '../http/credentials.ts';
 import { beginEventStream, ping } from '../http/event-stream.ts';
@@ -49,6 +51,7 @@ export interface FeedOptions {
   readonly replica: Replica;
   readonly definitions: Definitions;
   readonly identity: Identity;
+  readonly roles: PresentRoles;
   readonly rightsOf: (principal: Principal) => Rights;
   /** Why the server reads no documents yet. */
   readonly awaited: () => string | undefined;
@@ -112,10 +115,11 @@ export class Feed implements FeedHandler {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse, sender: Sender, buffers: SocketBuffers) {
-    const { sinks, replica, timers, random } = this.#options;
+    const { sinks, replica, roles, timers, random } = this.#options;
+    await roles.ready(sender.principal);
     const sink = sinks.get(pathOf(request).slice('/events/'.length));
     // Nobody learns the names of sinks that are not for them.
-    if (sink === undefined || !this.#mayRead(sink, sender.principal)) {
+    if (sink === undefined || !this.#mayRead(sink, roles.of(sender.principal))) {
       if (sender.principal.subject === undefined && !this.#options.rightsOf(sender.principal).isUnlimited)
         throw new UnauthenticatedError('no sink of this name is open to everybody: send a token, or ADMIN_SECRET');
       return answerError(response, 'NOT_FOUND', 'there is no such sink, or its option `read` does not name you');
@@ -222,17 +226,19 @@ export class Feed implements FeedHandler {
 
   /** @throws {HistoryUnavailableError} @throws {RateLimitedError} */
   async #page(reading: Reading, after: EventCursor): Promise<Page> {
-    const { replica, definitions, rightsOf, costs } = this.#options;
+    const { replica, definitions, roles, rightsOf, costs } = this.#options;
     const { sink, sender, markOf } = reading;
     costs.spend(sender.client, 1);
     const events = await this.#read(reading, after);
-    const asker = { definitions, principal: sender.principal };
+    const principal = roles.of(sender.principal);
+    if (!this.#mayRead(sink, principal)) throw new ForbiddenError('you have lost the role that may read this sink');
+    const asker = { definitions, principal };
     const isOpen = ({ collection }: { readonly collection: string }) => isOpenTo(asker, collection);
     const open = events.map((event) => {
       if (event.kind === 'gap') throw new HistoryUnavailableError('events are missing');
       return { ...event, changes: event.changes.filter(isOpen) };
     });
-    const rights = rightsOf(sender.principal);
+    const rights = rightsOf(principal);
     // The rules may follow references into collections that are closed to the reader.
     const judged = await replica.turns.run(sink.show(events, rights.isUnlimited ? undefined : rights));
     const shown = judged.map((event) => ({ ...event, changes: event.changes.filter(isOpen) }));

@@ -99,6 +99,8 @@ export class Subscription implements AsyncIterable<never> {
   isOver = false;
   /** Set on a server with plugins. */
   relay: Relay | undefined;
+  /** Is disposed when it leaves. */
+  held: Disposable | undefined;
 
   constructor(id: string, connection: SubscriberConnection, topic: SubscribedTopic, after: string | undefined) {
     this.id = id;
@@ -138,6 +140,18 @@ export class Subscription implements AsyncIterable<never> {
   leave(): void {
     if (this.isOver) return;
     this.isOver = true;
+    this.#release();
+  }
+
+  /** Like `leave`, while a transaction is being applied: it gets no further event, and its source closes afterwards. */
+  abandon(): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    queueMicrotask(() => this.#release());
+  }
+
+  #release(): void {
+    this.held?.[Symbol.dispose]();
     this.connection.left(this);
     this.topic.leave(this);
     this.subscriber?.member[Symbol.dispose]();

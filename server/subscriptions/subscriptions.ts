@@ -48,6 +48,8 @@ export interface Reader {
   readonly id: string;
   /** False if it left while its subscription was being opened. */
   isWaiting(): boolean;
+  /** Makes its client connect again. It is called while a transaction is applied, so it may act only afterwards. */
+  restart(): void;
   /** Called if the subscription must wait for its start. */
   queued?(admitted: Promise<void>): void;
   /** The open subscriptions of its connection. */

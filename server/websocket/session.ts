@@ -82,6 +82,8 @@ export class WebSocketSession implements Holder, Dismissible {
   /** The prepared operation of the current message, if it was parsed here and is left to graphql-ws. */
   #asked: Asked | undefined;
   #visitor: Visitor | undefined;
+  /** Watches the roles with which the visitor entered its rooms. */
+  #rolesOfVisitor: Disposable | undefined;
   #isDismissed = false;
 
   /** @param stream the stream that ws writes to */
@@ -119,10 +121,13 @@ export class WebSocketSession implements Holder, Dismissible {
 
   leaveRooms(): void {
     this.#visitor?.[Symbol.dispose]();
+    this.#rolesOfVisitor?.[Symbol.dispose]();
   }
 
   #visit(id: string): Visitor {
-    this.#visitor ??= this.#options.presence.visitor(this.principal.subject, this.client);
+    const { presence, execution } = this.#options;
+    this.#visitor ??= presence.visitor(this.principal.subject, this.client);
+    this.#rolesOfVisitor ??= execution.roles.hold(execution.roles.of(this.principal), () => this.#restart());
     if (!this.outlet.isOpen) this.leaveRooms();
     // The answer is two messages, and a system call costs more than the move itself.
     if (this.#visitor.isInCrowd && this.#connection.size > 0) this.outlet.postpone(id);
@@ -149,6 +154,14 @@ export class WebSocketSession implements Holder, Dismissible {
     for (const open of this.#subscriptions()) connection.renewToken(open);
     await untilIdle(() => this.outlet.isOpen && (this.#executed.size > 0 || connection.hasWaiting));
     this.outlet.close(serviceRestart.code, serviceRestart.reason);
+  }
+
+  /** The user's roles have changed. The mutation that did it may run on this socket, and still gets its answer. */
+  #restart(): void {
+    queueMicrotask(() => {
+      this.leaveRooms();
+      if (!this.#isDismissed) void this.dismiss();
+    });
   }
 
   #subscriptions(): readonly Subscription[] {
@@ -375,7 +388,8 @@ export class WebSocketSession implements Holder, Dismissible {
       void admitted.then(() => this.#gatherFirstEvents());
     };
     const others = () => this.#subscriptions();
-    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued, others, relay };
+    const restart = () => this.#restart();
+    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, restart, queued, others, relay };
     this.#opening += 1;
     const isTurnedAway = admissions.isFull && this.#closesInstead(crowded);
     const answer: Result | Subscription = isTurnedAway ? {} : await execution.subscribe(prepared, reader);

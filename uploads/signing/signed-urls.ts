@@ -21,7 +21,7 @@ export interface SignedUrlsOptions {
   readonly keys: SiteKeys;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** Removes from a principal what no rule uses, as it would make the URL longer. */
+  /** Removes from a principal what no rule uses, as it would make the URL longer, and what each request looks up. */
   readonly reduced: (principal: Principal) => Principal;
   /** When the sessions of a subject were ended last; undefined if they never were. */
   readonly sessionsEndedAt: (subject: string | undefined) => number | undefined;

@@ -107,7 +107,8 @@ describe('subscriptions on one connection', () => {
             if (!('operation' in prepared)) throw new Error(String(prepared));
             const { connection } = reader;
             const isWaiting = () => true;
-            const subscription = await api.execution.subscribe(prepared, { connection, id: `${index}`, isWaiting });
+            const subscriber = { connection, id: `${index}`, isWaiting, restart() {} };
+            const subscription = await api.execution.subscribe(prepared, subscriber);
             if (!(subscription instanceof Subscription)) throw new Error(JSON.stringify(subscription));
             open.set(`${index}`, { subscription, query: step.query });
           } else if (step.kind === 'read') for (let left = step.count; left > 0 && take(); left -= 1);

@@ -31,6 +31,10 @@ export class TestReader implements Reader, Outlet {
     return this.isHere;
   }
 
+  restart(): void {
+    this.wasClosed = true;
+  }
+
   write(id: string, payload: Payload): void {
     this.unread.push({ id, payload });
     this.unsentBytes += payload.bytes;

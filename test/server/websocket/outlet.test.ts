@@ -83,7 +83,7 @@ describe('frames of shared events', () => {
     const { outlet, connection, client } = await opened({ unreadMilliseconds: 1_000 }, () => now);
     client.pause();
     const { counter, open } = openedCounter();
-    const reader = { connection, id: messageHead('1'), isWaiting: () => true };
+    const reader = { connection, id: messageHead('1'), isWaiting: () => true, restart() {} };
     const text = 'x'.repeat(100_000);
     open(reader, { execute: (event) => ({ data: { event, text } }) });
     while (outlet.unsentBytes === 0) counter.add();
