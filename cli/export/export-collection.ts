@@ -1,4 +1,4 @@
-/** Exports a collection of a running server as NDJSON, page by page. */
+/** Reads a collection of a running server as NDJSON, page by page. snapshot.ts reads it at one version. */
 
 import { isRecord } from '../../common/is-record.ts';
 import { commandLimits } from '../../common/limits/commands.ts';
@@ -6,7 +6,7 @@ import { queryLimits } from '../../common/limits/queries.ts';
 import { stringifyExactly } from '../client/exact-json.ts';
 import { type Field, hasSets, withSetsAsLists } from '../client/fields.ts';
 import { fittingPage, type PageReader } from '../client/fitting-page.ts';
-import { notUnderstood, type Server } from '../client/server.ts';
+import { notUnderstood, pageOf, type Server } from '../client/server.ts';
 
 export interface Exported {
   readonly documents: number;
@@ -59,12 +59,21 @@ export async function* exportPages(
     stopped.throwIfAborted();
     const text = page.nodes.map(({ value }) => `${stringifyExactly(shown(value))}\n`).join('');
     yield text;
-    const named = text.match(/\{"\$attachment":/g)?.length ?? 0;
-    exported = { documents: exported.documents + page.nodes.length, attachments: exported.attachments + named };
+    exported = counted(exported, page.nodes.length, text);
     onPage(exported, page.total);
     first = nextPageSize(page.nodes.length, text.length);
     after = page.hasNextPage ? page.endCursor : undefined;
   } while (after !== undefined);
+}
+
+/** Adds a page to what has been exported. */
+export const counted = ({ documents, attachments }: Exported, further: number, text: string): Exported => ({
+  documents: documents + further,
+  attachments: attachments + (text.match(/\{"\$attachment":/g)?.length ?? 0),
+});
+
+export async function countOf(server: Server, collection: string): Promise<number> {
+  return pageOf(await pageReaderOf(server, collection)({ first: 0, after: undefined })).total;
 }
 
 /** @param isAsStored whether to leave out the defaults that stand in for missing values */
@@ -74,7 +83,7 @@ export const pageReaderOf =
     server.ask(pageQueryOf(isAsStored ? 'value: storedValue' : 'value'), { collection, ...page });
 
 /** Adapts the page size towards a constant number of bytes, whatever the size of documents. */
-function nextPageSize(size: number, bytes: number): number {
+export function nextPageSize(size: number, bytes: number): number {
   const aim = Math.floor((size * commandLimits.exportPageBytes) / Math.max(bytes, 1));
   return Math.min(Math.max(aim, 1), size * 4, queryLimits.pageSize);
 }

@@ -11,6 +11,8 @@ export const commandLimits = {
   importRunBytes: 48 * mebibyte,
   /** The target size of a page of an export. The server retains the version of its documents meanwhile. */
   exportPageBytes: 4 * mebibyte,
+  /** The requests in which an export must bring its collections to one version. A few suffice, even under load. */
+  exportRounds: 1_000,
   /** The beginning of a file in which an import looks for its format, and for the header of a table. */
   importPeekBytes: 64 * kibibyte,
   /** The ids that an import keeps to notice one that comes again: about 100 MB. */
