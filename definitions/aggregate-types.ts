@@ -1,5 +1,5 @@
 /** The types of the tool `aggregate`. */
-import type { NamesOf, Sources, ValueOf } from './document-types.ts';
+import type { IdName, NamesOf, Sources, ValueOf } from './document-types.ts';
 import type { Matching } from './query-types.ts';
 
 type ExactKind = 'int64' | 'uint64' | 'decimal';
@@ -15,13 +15,6 @@ type ScalarKey<Field> = Field extends { readonly kind: ExactKind }
   ? string
   : Field extends { readonly kind: GroupKind }
     ? ValueOf<Field>
-    : never;
-
-/** `roomId` for the reference `room`. A key has one member of the set `watchers`, also as `watchersIds`. */
-type IdName<Name, Field> = Field extends { readonly kind: 'reference' }
-  ? `${Name & string}Id`
-  : Field extends { readonly of: { readonly kind: 'reference' } }
-    ? `${Name & string}Ids`
     : never;
 
 /** Only the fields of `groupBy` are there. Null stands for the documents without a value. */

@@ -11,7 +11,7 @@ import { testsByType, testsOf } from './comparisons.ts';
 import type { FieldDefinition, FieldDefinitions, ReverseReference } from './definitions.ts';
 import { queriedPath } from './field-comparison.ts';
 import { readAs } from './kinds.ts';
-import { referenceShownBy, storedKey } from './names.ts';
+import { keyNamed } from './names.ts';
 import { ClaimReference, type Comparison, type Condition, type RulePath } from './rules.ts';
 import { definedFields, fieldAt, hasItems, kindName, referenceIn } from './values.ts';
 
@@ -75,12 +75,10 @@ function fieldConditions(
   source: unknown,
   above: readonly string[],
 ): Condition[] {
-  const reference = fieldAt(fields, name) === undefined ? referenceShownBy(fields, name) : undefined;
-  if (reference !== undefined) return comparisons(source, [...above, reference], idField, testsByType.ID);
   const reverses = reverseFields(scope, fields);
   const reverse = reverses.find((one) => one.name === name);
   if (reverse !== undefined) return reverseConditions(scope, reverse, source);
-  const key = storedKey(fields, name);
+  const key = keyNamed(fields, name);
   const path = [...above, key];
   const field = definedField(fields, key, path, reverses);
   if (field.kind === 'reference') return referenceConditions(scope, field.to, source, path);
@@ -125,19 +123,19 @@ function reverseConditions(scope: Scope, { name, collection, path }: ReverseRefe
   });
 }
 
-/** `{ is: … }` and `{ exists: … }` of a reference. */
+/** The comparisons of a reference's id, and `{ is: … }`. */
 function referenceConditions(scope: Scope, to: string, source: unknown, path: readonly string[]): Condition[] {
   const place = path.join('.');
   if (!isRecord(source) || isClaim(source)) {
-    throw new DefinitionError(`${place} needs a condition of the other document: { ${place}: { is: … } }`);
+    throw new DefinitionError(`${place} needs a condition, such as { ${place}: { eq: … } } or { ${place}: { is: … } }`);
   }
   const { is, ...tests } = source;
-  const stray = Object.keys(tests).find((test) => test !== 'exists');
+  const stray = Object.keys(tests).find((test) => !testsByType.ID.some((known) => known === test));
   if (stray !== undefined) {
     const remedy = `write { ${place}: { is: … } } to test the other document, or { ${place}Id: { eq: … } } to test its id`;
-    throw new DefinitionError(`${place}.${stray}: a reference has only is and exists: ${remedy}`);
+    throw new DefinitionError(`${place}.${stray}: a reference has only is, ${testsByType.ID.join(', ')}: ${remedy}`);
   }
-  const conditions = Object.keys(tests).length === 0 ? [] : comparisons(tests, path, idField, ['exists']);
+  const conditions = Object.keys(tests).length === 0 ? [] : comparisons(tests, path, idField, testsByType.ID);
   if (is !== undefined) {
     const condition = checkCondition(is, { ...scope, fields: scope.others.get(to) });
     conditions.push({ kind: 'is', path, collection: to, condition });
@@ -282,7 +280,7 @@ export function storedPlace(path: RulePath, fields: FieldDefinitions | undefined
       if (key instanceof ClaimReference) {
         throw new DefinitionError(`${above || 'the document'} has named fields, among which no claim can choose`);
       }
-      const storedAs = storedKey(field.fields, key);
+      const storedAs = keyNamed(field.fields, key);
       stored[depth] = storedAs;
       field = definedField(field.fields, storedAs, path.slice(0, depth + 1).map(String));
     } else if (field.kind === 'mapOf') field = field.of;

@@ -77,7 +77,8 @@ function keyOf(names: readonly string[], fields: FieldDefinitions, ignoreCase = 
       throw new DefinitionError(
         `${name} is ${kindName(field)}: name fields with one value, such as a string or a reference`,
       );
-    if (names.indexOf(name) < place) throw new DefinitionError(`it has ${name} twice: remove one`);
+    const isSame = (other: string) => String(fieldNamed(other, fields).path) === String(path);
+    if (names.findIndex(isSame) < place) throw new DefinitionError(`it has ${name} twice: remove one`);
     return ignoreCase && field.kind === 'string' ? pathAs(path, 'folded') : path;
   });
 }

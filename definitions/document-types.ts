@@ -35,8 +35,27 @@ type FieldsOf<Fields> = string extends keyof Fields
         : ValueOf<Fields[Name]> | null;
     };
 
+/** `roomId` for the reference `room`, `watchersIds` for the set of references `watchers`, and never for others. */
+export type IdName<Name, Field> = Field extends { readonly kind: 'reference' }
+  ? `${Name & string}Id`
+  : Field extends { readonly kind: 'setOf'; readonly of: { readonly kind: 'reference' } }
+    ? `${Name & string}Ids`
+    : never;
+
+/** The fields, with each reference under both of its names. */
+export type WithIdNames<Fields> = string extends keyof Fields
+  ? Fields
+  : { readonly [Name in keyof Fields as Name | IdName<Name, Fields[Name]>]: Fields[Name] };
+
+/** What the tools take for a field beside its own values. */
+export type Converted<Field> = Field extends { readonly kind: 'date' | 'dateTime' }
+  ? Date
+  : Field extends { readonly kind: 'string' }
+    ? { readonly href: string; toJSON(): string }
+    : never;
+
 /** A document of a defined collection. References and attachments are ids, counters numbers. */
-export type DocumentOf<Source extends Sources[string]> = FieldsOf<Source['fields']> & {
+export type DocumentOf<Source extends Sources[string]> = FieldsOf<WithIdNames<Source['fields']>> & {
   readonly _id: string;
   /** The same as `_id`. */
   readonly id: string;
@@ -44,7 +63,7 @@ export type DocumentOf<Source extends Sources[string]> = FieldsOf<Source['fields
 };
 
 /** A document of a collection whose type has no name yet. */
-export type Unnamed<Fields> = FieldsOf<Fields> & { readonly _id: string };
+export type Unnamed<Fields> = FieldsOf<WithIdNames<Fields>> & { readonly _id: string };
 
 export interface AnyDocument {
   readonly _id: string;
@@ -56,19 +75,21 @@ export type NamesOf<Fields, Kind extends string> = {
 }[keyof Fields];
 
 type WrittenValue<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
-  ? Written<Fields>
+  ? Written<WithIdNames<Fields>>
   : Field extends { readonly kind: 'mapOf'; readonly of: infer Member }
     ? { readonly [key: string]: ValueOf<Member> | WrittenValue<Member> | null }
-    : ValueOf<Field>;
+    : Field extends { readonly kind: 'list' | 'setOf'; readonly of: infer Item }
+      ? readonly (ValueOf<Item> | WrittenValue<Item>)[]
+      : ValueOf<Field> | Converted<Field>;
 
 /** Counters are left out, as they are only incremented. */
 type Written<Fields> = {
-  readonly [Name in Exclude<keyof Fields, NamesOf<Fields, 'counter'>>]?: WrittenValue<Fields[Name]> | null;
+  readonly [Name in Exclude<keyof Fields, NamesOf<Fields, 'counter'>>]?: WrittenValue<Fields[Name]> | null | undefined;
 };
 
 /** The document has its values as they are stored, also those of another kind, and those without a definition. */
 export type Migrate<Fields> = (
-  document: Unnamed<Fields> & Readonly<Record<string, unknown>>,
+  document: FieldsOf<Fields> & { readonly _id: string } & Readonly<Record<string, unknown>>,
 ) => MigratedFields<Fields> | undefined;
 
 /** A number becomes the value of a counter. */
@@ -85,7 +106,25 @@ type MigratedValue<Field> = Field extends { readonly kind: 'map'; readonly field
       : ValueOf<Field>
     : ValueOf<Field>;
 
-export type NewDocument<Fields> = Written<Fields> & { readonly _id?: string | null };
+interface OwnId {
+  /** The same as `_id`. In an update, it must name the document that is updated. */
+  readonly id?: string | null | undefined;
+}
+
+export type NewDocument<Fields> = Written<WithIdNames<Fields>> & OwnId & { readonly _id?: string | null | undefined };
+
+/** A generated input as a resolver gets it. */
+export type SentDocument<Fields> = Sent<WithIdNames<Fields>> & { readonly _id?: string | null };
+
+type Sent<Fields> = {
+  readonly [Name in Exclude<keyof Fields, NamesOf<Fields, 'counter'>>]?: SentValue<Fields[Name]> | null;
+};
+
+type SentValue<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
+  ? Sent<WithIdNames<Fields>>
+  : Field extends { readonly kind: 'mapOf'; readonly of: infer Member }
+    ? { readonly [key: string]: ValueOf<Member> | SentValue<Member> | null }
+    : ValueOf<Field>;
 
 /** What to add to a field; `never` for a value that is no counter. */
 type Increment<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Inner }
@@ -97,29 +136,29 @@ type Increment<Field> = Field extends { readonly kind: 'map'; readonly fields: i
       : never;
 
 type Increments<Fields> = {
-  readonly [Name in NamesOf<Fields, 'counter' | 'map' | 'mapOf'>]?: Increment<Fields[Name]>;
+  readonly [Name in NamesOf<Fields, 'counter' | 'map' | 'mapOf'>]?: Increment<Fields[Name]> | undefined;
 };
 
 /** Members of sets, and keys of mapOfs and json fields. */
 type Members<Fields, Kind extends string> = {
   readonly [Name in NamesOf<Fields, Kind | 'map'>]?: Fields[Name] extends { readonly fields: infer Inner }
-    ? Members<Inner, Kind>
+    ? Members<WithIdNames<Inner>, Kind>
     : Fields[Name] extends { readonly kind: 'mapOf' | 'json' }
       ? readonly string[]
       : ValueOf<Fields[Name]>;
 };
 
 export interface Changes<Fields> {
-  readonly set?: Written<Fields>;
+  readonly set?: Written<WithIdNames<Fields>> & OwnId;
   /** What to add to counters. */
   readonly increment?: Increments<Fields>;
-  readonly remove?: readonly (keyof Fields)[];
+  readonly remove?: readonly (keyof WithIdNames<Fields>)[];
   /** Keys to remove within fields, as keypaths: `size.width`, `prices["1.5"]`. */
   readonly removeKeys?: readonly string[];
   /** Members to add to sets. */
-  readonly add?: Members<Fields, 'setOf'>;
+  readonly add?: Members<WithIdNames<Fields>, 'setOf'>;
   /** Members to take out of sets, and keys to take out of mapOfs and json fields. */
-  readonly discard?: Members<Fields, 'setOf' | 'mapOf' | 'json'>;
+  readonly discard?: Members<WithIdNames<Fields>, 'setOf' | 'mapOf' | 'json'>;
 }
 
 /** A filter that a client has sent. */

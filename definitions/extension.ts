@@ -1,6 +1,7 @@
 /** The types of `extend`, with which an app adds to the schema through the builder of Pothos. */
 import type SchemaBuilder from '@pothos/core';
-import type { DocumentOf, NewDocument, SentFilter, Sources } from './document-types.ts';
+import type { FieldDefinition } from './definitions.ts';
+import type { DocumentOf, SentDocument, SentFilter, Sources, ValueOf } from './document-types.ts';
 import type { BuiltInScalars, CustomScalars } from './scalar-types.ts';
 import type { MutationTools, OperationContext, ServerTools } from './tool-types.ts';
 
@@ -35,14 +36,40 @@ export interface ResolverTypes {
   DefaultFieldNullability: false;
 }
 
+/** The enumerations that have a GraphQL type: all but those within a mapOf. */
+type EnumerationIn<Field> = Field extends { readonly kind: 'enumeration' }
+  ? Field
+  : Field extends { readonly kind: 'map'; readonly fields: infer Fields }
+    ? EnumerationsIn<Fields>
+    : Field extends { readonly kind: 'list' | 'setOf'; readonly of: infer Item }
+      ? FieldDefinition extends Item
+        ? never
+        : EnumerationIn<Item>
+      : never;
+
+type EnumerationsIn<Fields> = string extends keyof Fields ? never : EnumerationIn<Fields[keyof Fields]>;
+
+type Enumerations<Collections extends Sources> = {
+  [Field in {
+    [Name in keyof Collections]: EnumerationsIn<Collections[Name]['fields']>;
+  }[keyof Collections] as Field extends { readonly name: infer Name extends string }
+    ? string extends Name
+      ? never
+      : Name
+    : never]: { Input: ValueOf<Field>; Output: ValueOf<Field> };
+};
+
 /** What the builder knows by name: the types of the definitions, their inputs and filters, and the scalars. */
 interface SchemaTypes<Collections extends Sources> extends ResolverTypes {
-  Scalars: Omit<BuiltInScalars, keyof CustomScalars> & Pick<CustomScalars, keyof CustomScalars>;
+  // Pothos knows no enums by name, but takes the name of a scalar wherever it takes an enum.
+  Scalars: Omit<BuiltInScalars, keyof CustomScalars> &
+    Pick<CustomScalars, keyof CustomScalars> &
+    Enumerations<Collections>;
   Objects: {
     [Name in keyof Collections as Collections[Name]['type']]: DocumentOf<Collections[Name]>;
   };
   Inputs: {
-    [Name in keyof Collections as `${Collections[Name]['type']}Input`]: NewDocument<Collections[Name]['fields']>;
+    [Name in keyof Collections as `${Collections[Name]['type']}Input`]: SentDocument<Collections[Name]['fields']>;
   } & {
     [Name in keyof Collections as `${Collections[Name]['type']}Filter`]: SentFilter<Collections[Name]['type']>;
   };

@@ -9,7 +9,7 @@ import { reported, suggestion } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { expiringPaths, instantPath } from './expiry.ts';
 import { collationOf, comparedPath } from './field-comparison.ts';
-import { referenceShownBy, storedKey } from './names.ts';
+import { keyNamed } from './names.ts';
 import { indexOfReference } from './reference-paths.ts';
 import { withIndexesOfRules } from './rule-reach.ts';
 import { indexFieldsOf, uniqueKeysOf } from './unique-keys.ts';
@@ -74,9 +74,10 @@ export function fieldNamed(name: string, fields: FieldDefinitions): DefinedField
   for (const part of name.split('.')) {
     if (field.kind !== 'map')
       throw new DefinitionError(`${name} is not a field: only the fields of a map have names of their own`);
-    const key = storedKey(field.fields, part);
+    const key = keyNamed(field.fields, part);
     const found = fieldAt(field.fields, key);
-    if (found === undefined) throw new DefinitionError(`there is no field ${name}: ${remedy(part, field.fields)}`);
+    if (found === undefined)
+      throw new DefinitionError(`there is no field ${name}: ${suggestion(part, namesOf(field.fields))}`);
     path.push(key);
     field = found;
   }
@@ -87,13 +88,6 @@ export function fieldNamed(name: string, fields: FieldDefinitions): DefinedField
 
 const namesOf = (fields: FieldDefinitions): readonly string[] =>
   Object.entries(fields).map(([key, { renamed }]) => renamed ?? key);
-
-function remedy(name: string, fields: FieldDefinitions): string {
-  const reference = referenceShownBy(fields, name);
-  return reference === undefined
-    ? suggestion(name, namesOf(fields))
-    : `name the reference, ${fields[reference]?.renamed ?? reference}`;
-}
 
 /** What an index has of a defined field. */
 export function indexField({ path, field }: DefinedField): IndexField {

@@ -85,9 +85,13 @@ export const referenceShownBy = (fields: FieldDefinitions, name: string): string
     return field?.kind === 'reference' && shownNames(key, field).some((shown) => idField(shown.name) === name);
   });
 
-/** The second names of a reference, or of a set of references, the present one first. Other fields have none. */
+/** The second name of a reference, or of a set of references, that the API shows by a name. Others have none. */
+export const idNameOf = (name: string, field: FieldDefinition): string | undefined =>
+  referenceIn(field) && (hasItems(field) ? idsField : idField)(name);
+
+/** All second names of a field, the present one first. */
 export const idNames = (key: string, field: FieldDefinition): readonly string[] =>
-  referenceIn(field) ? shownNames(key, field).map(({ name }) => (hasItems(field) ? idsField : idField)(name)) : [];
+  shownNames(key, field).flatMap(({ name }) => idNameOf(name, field) ?? []);
 
 /** Like `storedKey`, but `roomId` names the reference `room` too. */
 export function keyNamed(fields: FieldDefinitions, name: string): string {
@@ -95,6 +99,10 @@ export function keyNamed(fields: FieldDefinitions, name: string): string {
   if (Object.hasOwn(fields, key)) return key;
   return Object.entries(fields).find(([other, field]) => idNames(other, field).includes(name))?.[0] ?? name;
 }
+
+/** Like `keyNamed`, among the fields of a whole document, whose `id` is its `_id`. */
+export const documentKeyNamed = (fields: FieldDefinitions, name: string): string =>
+  name === 'id' && !Object.hasOwn(fields, name) ? '_id' : keyNamed(fields, name);
 
 export type Root = 'query' | 'mutation' | 'subscription';
 

@@ -1,26 +1,35 @@
 /** The types of the filters and orders that a custom resolver passes to `find`. */
-import type { SentFilter, Sources } from './document-types.ts';
-import type { FieldConditions } from './rule-language.ts';
+import type { Converted, IdName, SentFilter, Sources } from './document-types.ts';
+import type { FieldCondition } from './rule-language.ts';
 
-type Text = { readonly kind: 'string' };
-
-/** Filters of texts may ignore case. */
-type Modes<Fields> = {
-  readonly [Name in keyof Fields as Fields[Name] extends
-    | Text
-    | { readonly kind: 'list' | 'setOf'; readonly of: Text }
-    | { readonly kind: 'map' }
-    ? Name
-    : never]?: Fields[Name] extends { readonly fields: infer Inner }
-    ? Modes<Inner>
-    : { readonly mode?: 'DEFAULT' | 'INSENSITIVE' };
+/** The comparisons, with further values as their operands. */
+type Taking<Tests, Value> = {
+  readonly [Kind in keyof Tests]: Kind extends 'exists' | 'is'
+    ? Tests[Kind]
+    : Kind extends 'in'
+      ? Tests[Kind] | readonly (Value | ([Value] extends [never] ? never : string))[]
+      : Tests[Kind] | Value;
 };
 
+/** Filters of texts may ignore case. */
+type Mode<Field> = Field extends { readonly kind: 'string' } ? { readonly mode?: 'DEFAULT' | 'INSENSITIVE' } : unknown;
+
+type ItemOf<Field> = Field extends { readonly kind: 'list' | 'setOf'; readonly of: infer Item } ? Item : Field;
+
 /** Attachments and JSON have no filter in GraphQL, but `find` can test whether they are present. */
-type Presences<Fields> = {
-  readonly [Name in keyof Fields as Fields[Name] extends { readonly kind: 'attachment' | 'json' | 'map' }
-    ? Name
-    : never]?: Fields[Name] extends { readonly fields: infer Inner } ? Presences<Inner> : { readonly exists?: boolean };
+type ConditionOn<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Inner }
+  ? Conditions<Inner>
+  : Field extends { readonly kind: 'attachment' | 'json' }
+    ? { readonly exists?: boolean }
+    : [FieldCondition<Field>] extends [never]
+      ? never
+      : Taking<FieldCondition<Field>, Converted<ItemOf<Field>>> & Mode<ItemOf<Field>>;
+
+/** An undefined condition is an absent one. */
+type Conditions<Fields> = {
+  readonly [Name in keyof Fields as [ConditionOn<Fields[Name]>] extends [never]
+    ? never
+    : Name | IdName<Name, Fields[Name]>]?: ConditionOn<Fields[Name]> | undefined;
 };
 
 interface IdConditions {
@@ -32,22 +41,27 @@ interface IdConditions {
 }
 
 /** A filter, as `where` takes it in GraphQL. */
-export type Where<Fields> = FieldConditions<Fields> &
-  Modes<Fields> &
-  Presences<Fields> & {
-    readonly _id?: IdConditions;
-    readonly and?: readonly Where<Fields>[];
-    readonly or?: readonly Where<Fields>[];
-    readonly not?: Where<Fields>;
-  };
-
-export type Order<Fields> = {
-  readonly [Name in keyof Fields | '_id']?: Name extends keyof Fields
-    ? Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
-      ? Order<Inner>
-      : 'ASC' | 'DESC'
-    : 'ASC' | 'DESC';
+export type Where<Fields> = Conditions<Fields> & {
+  readonly _id?: IdConditions | undefined;
+  /** The same as `_id`. */
+  readonly id?: IdConditions | undefined;
+  readonly and?: readonly (Where<Fields> | undefined)[] | undefined;
+  readonly or?: readonly (Where<Fields> | undefined)[] | undefined;
+  readonly not?: Where<Fields> | undefined;
 };
+
+type Direction = 'ASC' | 'DESC';
+
+type FieldOrder<Fields> = {
+  readonly [Name in keyof Fields as Name | IdName<Name, Fields[Name]>]?: Fields[Name] extends {
+    readonly kind: 'map';
+    readonly fields: infer Inner;
+  }
+    ? FieldOrder<Inner>
+    : Direction;
+};
+
+export type Order<Fields> = FieldOrder<Fields> & { readonly _id?: Direction; readonly id?: Direction };
 
 export interface Matching<Source extends Sources[string]> {
   readonly where?: Where<Source['fields']> | SentFilter<Source['type']> | null | undefined;

@@ -95,7 +95,7 @@ const isPlain = (json: unknown): json is Members =>
 const copyOf = (members: Members): Record<string, unknown> => Object.assign(Object.create(null), members);
 
 /** Literals, variables and stored documents have objects of different prototypes. */
-function isSameJson(a: unknown, b: unknown): boolean {
+export function isSameJson(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, at) => isSameJson(item, b[at]));
   if (a instanceof LongNumber && b instanceof LongNumber) return a.digits === b.digits;

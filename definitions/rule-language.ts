@@ -3,6 +3,7 @@
  * definitions/check-rules.ts checks. The types make a wrong field name, value or key an error in the editor.
  */
 import type { FieldDefinitions } from './definitions.ts';
+import type { IdName } from './document-types.ts';
 import type { Grantee } from './rules.ts';
 
 /** Carries the fields of a collection through the types; no value has it. */
@@ -80,9 +81,8 @@ type ValueOf<Field> = Field extends { readonly kind: 'enumeration'; readonly val
     : never;
 
 /** The fields of the other collection are not known here: its condition is checked at the start. */
-interface ReferenceCondition {
+interface ReferenceCondition extends IdComparisons {
   readonly is?: LooseCondition;
-  readonly exists?: boolean;
 }
 
 /** Other collections name the reverse fields, so these are checked at the start, too. */
@@ -93,7 +93,7 @@ interface ReverseConditions {
     | { readonly none: LooseCondition };
 }
 
-type FieldCondition<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
+export type FieldCondition<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
   ? FieldConditions<Fields>
   : Field extends { readonly kind: 'reference' }
     ? ReferenceCondition
@@ -110,23 +110,11 @@ type FieldCondition<Field> = Field extends { readonly kind: 'map'; readonly fiel
             : never;
 
 /** Fields that hold any JSON, and attachments, have no typed filter: `path` tests them. */
-type OwnConditions<Fields> = {
-  readonly [Name in keyof Fields as [FieldCondition<Fields[Name]>] extends [never] ? never : Name]?: FieldCondition<
-    Fields[Name]
-  >;
+type FieldConditions<Fields> = {
+  readonly [Name in keyof Fields as [FieldCondition<Fields[Name]>] extends [never]
+    ? never
+    : Name | IdName<Name, Fields[Name]>]?: FieldCondition<Fields[Name]>;
 };
-
-/** The fields that show the ids of references: `projectId`. */
-type IdConditions<Fields> = {
-  readonly [Name in keyof Fields as Fields[Name] extends { readonly kind: 'reference' }
-    ? `${Name & string}Id`
-    : never]?: IdComparisons;
-};
-
-/** An intersection with an empty type would accept anything. */
-export type FieldConditions<Fields> = [keyof IdConditions<Fields>] extends [never]
-  ? OwnConditions<Fields>
-  : OwnConditions<Fields> & IdConditions<Fields>;
 
 type Key = string | Claim;
 
@@ -199,7 +187,8 @@ type KeypathsAt<Text extends string, Field> =
 type Keypath<Fields> = string extends keyof Fields
   ? string | { readonly $path: readonly Key[] }
   :
-      | { [Name in keyof Fields & string]: KeypathsAt<Name, Fields[Name]> }[keyof Fields & string]
+      | { [Name in keyof Fields & string]: KeypathsAt<Name, Fields[Name]> | IdName<Name, Fields[Name]> }[keyof Fields &
+          string]
       | KeysOf<PathTests<Fields>>;
 
 type KeysOf<Test> = Test extends { readonly $path: infer Keys } ? { readonly $path: Keys } : never;

@@ -72,7 +72,7 @@ export class FilterBudget {
 /** @throws {BadUserInputError} for null where it has no meaning: ignoring it would silently widen the filter */
 export function present<Member>(member: Member, argument: string): NonNullable<Member> {
   if (member === null || member === undefined) {
-    throw new BadUserInputError(argument, 'null is not a filter: leave it out');
+    throw new BadUserInputError(argument, `${member} is not a filter: leave it out`);
   }
   return member;
 }

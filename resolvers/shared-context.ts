@@ -12,7 +12,9 @@ import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { Warnings } from './warnings.ts';
 
-export type SharedDefinitions = DefinedCollections & Pick<Definitions, 'isCounter' | 'checkDocument'>;
+export type SharedDefinitions = DefinedCollections &
+  Pick<Definitions, 'isCounter' | 'checkDocument'> &
+  Partial<Pick<Definitions, 'api'>>;
 
 export type SharedReader = AttachmentReader &
   Partial<Pick<GuardedReader, 'noteRead' | 'groups'>> &

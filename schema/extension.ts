@@ -35,6 +35,7 @@ import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
 import { PublishedEvent } from '../resolvers/typed/published-events.ts';
 import { isRemovalAs } from '../resolvers/typed/removed-documents.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
+import { firstNamesIn } from '../resolvers/typed/second-names.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { showingMissingValue, showingPlainErrors } from './plain-errors.ts';
 import { customContext } from './plugin-context.ts';
@@ -111,10 +112,11 @@ function unwrap(field: GraphQLField<unknown, Context>): void {
 function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const { subscribe } = field;
   const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
+  const withFirstNames = firstNamesIn(field.args);
   field.resolve = (source, args, context, info) => {
     const run = () => {
       const here = contextAt(context, info);
-      const value = resolve(own(source, context, info), withDoubles(args), customContext(here), info);
+      const value = resolve(own(source, context, info), withFirstNames(withDoubles(args)), customContext(here), info);
       if (value instanceof Promise && isTypedDocument(source, context)) context.memory.hold(source.document);
       return typed(adopted(value, field.type, here), field.type, name, context);
     };
@@ -128,7 +130,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {
-      const open = () => subscribe(source, withDoubles(args), customContext(context), info);
+      const open = () => subscribe(source, withFirstNames(withDoubles(args)), customContext(context), info);
       const opened = context.definitions.api.maskErrors ? open() : showingPlainErrors(open);
       const events = await inTime(Promise.resolve(opened), name);
       if (!(events instanceof Source))

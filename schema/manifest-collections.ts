@@ -1,12 +1,14 @@
 /** Definitions for a manifest. Members are copied by name, so a new option stays on the server until it is listed. */
 import type { ApiNames } from '../definitions/api-names.ts';
 import type {
+  ApiOptions,
   CollectionDefinition,
   FieldDefinition,
   FieldDefinitions,
   ServerValue,
 } from '../definitions/definitions.ts';
 import { serverFieldsOf } from '../definitions/server-fields.ts';
+import { isClosed } from '../definitions/strict.ts';
 import { keyedPath, uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { jsonFromValue } from '../replica/values/json.ts';
 import { isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
@@ -44,6 +46,7 @@ export function manifestCollection(
   seen: SeenCollection,
   known: ReadonlySet<string>,
   names: ApiNames,
+  api: ApiOptions,
 ): ManifestCollection {
   const { definition, hidden, masked } = seen;
   const { name, plural, type, search, strict, impliesDefaults, required = [] } = definition;
@@ -55,7 +58,8 @@ export function manifestCollection(
     plural,
     type,
     search,
-    strict,
+    // A device writes only as resolvers do.
+    strict: isClosed(definition, api) || strict,
     ifRemoved: definition.ifRemoved,
     impliesDefaults,
     hidden,

@@ -121,7 +121,7 @@ function newPart(options: ManifestOptions, seen: readonly SeenCollection[], muta
       viewer: names.builtIn('viewer', 'query'),
     },
     collections: seen.map((one) => ({
-      ...manifestCollection(one, known, names),
+      ...manifestCollection(one, known, names, definitions.api),
       decidesRights: deciding.has(one.definition.name) || undefined,
     })),
     mutations,

@@ -80,7 +80,7 @@ const fieldsOf = (of: CollectionDefinition | undefined): Level | undefined =>
 
 /** A reference stays with GraphQL, because only its type knows which collections a user may ask about. */
 function isFound(level: Level, name: string): boolean {
-  if (level.kind !== 'fields') return level.kind === 'comparisons' && comparisons.includes(name);
+  if (level.kind !== 'fields') return comparisons.includes(name);
   const field = fieldAt(level.fields, storedKey(level.fields, name));
   return field !== undefined && field.kind !== 'reference';
 }

@@ -1,6 +1,6 @@
 /** The tool `find` sorts by any field, even one that GraphQL's `orderBy` lacks, such as a reference. */
 import type { CollectionDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
-import { storedKey } from '../../definitions/names.ts';
+import { keyNamed } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';
 import { isTypedInput, type TypedInput } from '../typed/filters.ts';
 
@@ -12,7 +12,7 @@ function sortsByOneOf(fields: FieldDefinitions, item: unknown): boolean {
   const [entry, further] = isTypedInput(item) ? Object.entries(item) : [];
   if (entry === undefined || further !== undefined) return false;
   const [name, member] = entry;
-  const field = fieldAt(fields, storedKey(fields, name));
+  const field = fieldAt(fields, keyNamed(fields, name));
   if (field?.kind === 'map') return sortsByOneOf(field.fields, member);
   return field !== undefined && (member === 'ASC' || member === 'DESC');
 }

@@ -11,7 +11,7 @@ import type {
   ReverseReference,
 } from '../../definitions/definitions.ts';
 import { comparedPath, ignoringCase, queriedPath, requestedComparison } from '../../definitions/field-comparison.ts';
-import { referenceShownBy, storedKey } from '../../definitions/names.ts';
+import { documentKeyNamed, keyNamed } from '../../definitions/names.ts';
 import { idsIn } from '../../definitions/reference-paths.ts';
 import { fieldAt, hasItems } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -28,6 +28,7 @@ import { type HasDocument, idNamedBy } from '../document-names.ts';
 import { allOf, checkOrderLength, FilterBudget, filled, present } from '../filters.ts';
 import { decodeGlobalId } from '../global-ids.ts';
 import type { SharedDefinitions } from '../shared-context.ts';
+import { isLeftOut, plainConditions } from './given-filters.ts';
 
 /** An input object that GraphQL has validated against its type. */
 export type TypedInput = Readonly<Record<string, unknown>>;
@@ -77,14 +78,18 @@ export function* typedFilter(
 function* documentFilter(definition: CollectionDefinition, input: TypedInput, place: Place): Steps<Filter | undefined> {
   place.budget.spend(place.depth, place.argument);
   const { and, or, not, ...conditions } = input;
-  const filters = yield* fieldsFilter(definition, definition.fields, conditions, place);
+  const plain = plainConditions(definition.fields, conditions, place.argument);
+  const filters = yield* fieldsFilter(definition, definition.fields, plain, place);
   for (const [kind, given] of Object.entries({ and, or })) {
     if (given === undefined) continue;
     const argument = `${place.argument}.${kind}`;
     const members: Filter[] = [];
-    for (const [index, member] of filled(listOf(given, argument), argument).entries())
+    for (const [index, member] of filled(listOf(given, argument), argument).entries()) {
+      if (kind === 'and' ? isLeftOut(member) : member === undefined) continue;
       members.push(yield* memberFilter(definition, member, within(place, `${kind}.${index}`)));
-    filters.push({ kind: kind === 'and' ? 'and' : 'or', filters: members });
+    }
+    if (kind === 'or') filters.push({ kind, filters: filled(members, argument) });
+    else if (members.length > 0) filters.push({ kind: 'and', filters: members });
   }
   if (not !== undefined)
     filters.push({ kind: 'not', filter: yield* memberFilter(definition, not, within(place, 'not')) });
@@ -110,10 +115,12 @@ function* fieldsFilter(
   const filters: Filter[] = [];
   for (const [name, member] of Object.entries(input)) {
     const argument = `${place.argument}.${name}`;
-    const path = [...place.path, referenceShownBy(fields, name) ?? storedKey(fields, name)];
+    const key = place.path.length === 0 ? documentKeyNamed(fields, name) : keyNamed(fields, name);
+    const path = [...place.path, key];
     const ofField = fieldFilter(definition, fields, name, inputOf(member, argument), { ...place, argument, path });
     const parts = filled(yield* ofField, argument);
-    if (place.path.length === 0) for (const part of parts) place.sight.translated?.(part, { [name]: member });
+    if (place.path.length === 0)
+      for (const part of parts) place.sight.translated?.(part, { [key === '_id' ? key : name]: member });
     filters.push(...parts);
   }
   return filters;
@@ -127,16 +134,15 @@ function* fieldFilter(
   place: Place,
 ): Steps<Filter[]> {
   if (isIdPath(place.path)) return yield* idFilter(definition.name, conditions, place);
-  const field = fieldAt(fields, storedKey(fields, name));
+  const field = fieldAt(fields, keyNamed(fields, name));
   if (field?.kind === 'map') return yield* fieldsFilter(definition, field.fields, conditions, place);
   if (field?.kind === 'reference') return yield* referenceFilter(field, conditions, place);
   const reverse = definition.referencedBy?.find((other) => other.name === name);
   if (field === undefined && reverse !== undefined) return yield* reverseFilter(reverse, conditions, place);
   if (field?.kind === 'mapOf') return memberComparisons(field.of, conditions, place);
-  const shown = field ?? fieldAt(fields, referenceShownBy(fields, name) ?? name);
-  return comparisons(hasItems(shown) ? shown.of : shown, conditions, {
+  return comparisons(hasItems(field) ? field.of : field, conditions, {
     ...place,
-    path: queriedPath(place.path, shown),
+    path: queriedPath(place.path, field),
   });
 }
 
@@ -186,11 +192,10 @@ function memberComparisons(member: FieldDefinition, { key, ...conditions }: Type
   return comparisons(member, conditions, { ...place, path: [...place.path, ...keys] });
 }
 
-/** What holds for the document to which a reference leads, as a filter of the ids that the reference may have. */
-function* referenceFilter({ to }: ReferenceDefinition, conditions: TypedInput, place: Place): Steps<Filter[]> {
-  const { path, argument } = place;
-  const { is, exists } = conditions;
-  checkKinds(conditions, ['is', 'exists'], argument, `, or test the id with ${argument}Id`);
+/** Compares the id. What `is` asks of the other document becomes a filter of the ids that the reference may have. */
+function* referenceFilter(field: ReferenceDefinition, { is, ...ofId }: TypedInput, place: Place): Steps<Filter[]> {
+  const { to } = field;
+  const { path } = place;
   const filters: Filter[] = [];
   const { join } = place.sight;
   if (is !== undefined && join) filters.push(join(path, yield* sourceBehind(to, is, within(place, 'is'))));
@@ -198,8 +203,7 @@ function* referenceFilter({ to }: ReferenceDefinition, conditions: TypedInput, p
     const values = yield* matchesBehind(to, is, within(place, 'is'), ({ id }) => id);
     filters.push({ kind: 'in', path, values });
   }
-  if (exists !== undefined) filters.push(comparison('exists', path, exists, `${argument}.exists`));
-  return filters;
+  return [...filters, ...comparisons(field, ofId, place)];
 }
 
 /** What holds for the documents that refer to this one, as a filter of ids. */
@@ -217,10 +221,10 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
 }
 
 /** GraphQL validates the filters of its arguments, but not those that a resolver writes. */
-function checkKinds(conditions: TypedInput, kinds: readonly string[], argument: string, remedy = ''): void {
+function checkKinds(conditions: TypedInput, kinds: readonly string[], argument: string): void {
   const stray = Object.keys(conditions).find((kind) => conditions[kind] !== undefined && !kinds.includes(kind));
   if (stray === undefined) return;
-  throw new BadUserInputError(`${argument}.${stray}`, `is not a condition: use ${kinds.join(' or ')}${remedy}`);
+  throw new BadUserInputError(`${argument}.${stray}`, `is not a condition: use ${kinds.join(' or ')}`);
 }
 
 function* sourceBehind(collection: string, condition: unknown, place: Place): Steps<ReadFrom> {
@@ -319,10 +323,10 @@ function orderField(fields: Fields, input: TypedInput, argument: string): OrderF
   let field: FieldDefinition | undefined = { kind: 'map', fields };
   let member: unknown = input;
   while (isTypedInput(member)) {
-    const [entry] = Object.entries(member);
+    const entry = Object.entries(member).find(([, order]) => order !== undefined);
     if (entry === undefined) break;
     const within: Fields = field?.kind === 'map' ? field.fields : {};
-    const key = storedKey(within, entry[0]);
+    const key = (path.length === 0 ? documentKeyNamed : keyNamed)(within, entry[0]);
     path.push(key);
     field = fieldAt(within, key);
     member = entry[1];

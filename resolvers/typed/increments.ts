@@ -21,6 +21,8 @@ export function incrementOperations(
   above: Path = [],
 ): readonly UpdateOperation[] {
   return Object.entries(input).flatMap(([name, by]) => {
+    // Only custom resolvers give undefined members.
+    if (by === undefined) return [];
     const place = `${argument}.${name}`;
     const key = storedKey(fields, name);
     const path = [...above, key];

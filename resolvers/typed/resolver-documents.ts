@@ -2,6 +2,7 @@
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { readStored } from '../../definitions/kinds.ts';
+import { idNames } from '../../definitions/names.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import type { TypedDocument } from '../nodes.ts';
@@ -46,11 +47,12 @@ const nameOf = ([key, { renamed }]: readonly [string, FieldDefinition]): string 
 const classOf = memoized((definition: CollectionDefinition): typeof ResolverDocument => {
   const made = class extends ResolverDocument {};
   for (const [key, field] of Object.entries(definition.fields)) {
-    Object.defineProperty(made.prototype, nameOf([key, field]), {
-      get(this: ResolverDocument) {
-        return shownTo(field, documentField(ResolverDocument.typed(this), key));
-      },
-    });
+    for (const name of [nameOf([key, field]), ...idNames(key, field).slice(0, 1)])
+      Object.defineProperty(made.prototype, name, {
+        get(this: ResolverDocument) {
+          return shownTo(field, documentField(ResolverDocument.typed(this), key));
+        },
+      });
   }
   return made;
 });

@@ -2,9 +2,10 @@
 
 import { BadUserInputError } from '../../common/errors.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { singularField, storedKey } from '../../definitions/names.ts';
+import { documentKeyNamed, keyNamed, singularField } from '../../definitions/names.ts';
 import { namedPath } from '../../definitions/renames.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
+import { checkDefinedOperations, checkDefinedValue, isClosed } from '../../definitions/strict.ts';
 import { fieldAt, rootOf } from '../../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
@@ -34,8 +35,9 @@ import {
 } from '../write-requests.ts';
 import { WriteSize } from '../write-size.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
+import { twoValues } from './given-filters.ts';
 import { incrementOperations } from './increments.ts';
-import { typedJson, typedMemberOperations } from './inputs.ts';
+import { areSameIds, typedJson, typedMemberOperations } from './inputs.ts';
 import { keyRemoval } from './key-removals.ts';
 import { selectingFilter, type TypedSelection } from './selecting-filter.ts';
 
@@ -120,15 +122,28 @@ export function typedWrites(definition: CollectionDefinition) {
 
 /** @param argument the document's name in errors */
 export function checkUpsert(
-  { name: collection, fields }: CollectionDefinition,
+  definition: CollectionDefinition,
   input: TypedInput,
   argument: string,
   strategy: Upserting,
   context: SharedContext,
 ): Write {
-  const _id = typeof input._id === 'string' ? idNamedBy(collection, input._id, hasIn(context.reader)) : input._id;
-  const { json, attachments } = typedJson(fields, _id === input._id ? input : { ...input, _id });
+  const { name: collection, fields } = definition;
+  const { id, rest } = withoutId(definition, input);
+  if (id != null && rest._id != null && !areSameIds(id, rest._id)) throw twoValues(`${argument}.id`, '_id');
+  const given = rest._id ?? id ?? rest._id;
+  const _id = typeof given === 'string' ? idNamedBy(collection, given, hasIn(context.reader)) : given;
+  const { json, attachments } = typedJson(fields, _id === rest._id ? rest : { ...rest, _id }, argument);
+  if (isClosed(definition, context.definitions.api))
+    checkDefinedValue(definition, [], { ...json, _id: undefined }, (path) => `${argument}.${formatKeypath(path)}`);
   return upsertOf(context, collection, json, argument, strategy, attachments);
+}
+
+/** A resolver reads a document's key as `id` too, and so may write it. */
+function withoutId({ fields }: CollectionDefinition, input: TypedInput): { id: unknown; rest: TypedInput } {
+  if (input.id === undefined || documentKeyNamed(fields, 'id') !== '_id') return { id: undefined, rest: input };
+  const { id, ...rest } = input;
+  return { id, rest };
 }
 
 /** @param id of the document, unless a filter selects them */
@@ -138,7 +153,10 @@ export function checkChanges(
   context: SharedContext,
   id?: string,
 ): Updater {
-  const { json, attachments } = typedJson(definition.fields, args.set ?? {});
+  const { id: setId, rest: set } = withoutId(definition, args.set ?? {});
+  if (setId != null && !areSameIds(setId, id))
+    throw new BadUserInputError('set.id', "a document's id never changes: leave it out");
+  const { json, attachments } = typedJson(definition.fields, set, 'set');
   const size = new WriteSize(context, definition.name, id);
   size.add([], json, (path) => `set.${formatKeypath(path)}`);
   if (args.add) size.add([], args.add, (path) => `add.${formatKeypath(path)}`);
@@ -159,7 +177,7 @@ export function checkChanges(
     ...increments,
     ...(args.add ? typedMemberOperations('add', definition.fields, args.add, hasIn(context.reader)) : []),
   ];
-  const added = Object.keys(args.add ?? {}).map((name) => storedKey(definition.fields, name));
+  const added = Object.keys(args.add ?? {}).map((name) => keyNamed(definition.fields, name));
   const argumentOf = (path: Path) => {
     const [key = ''] = path;
     const named = formatKeypath(namedPath(rootOf(definition), path));
@@ -169,6 +187,7 @@ export function checkChanges(
     if (Object.hasOwn(json, key)) return `set.${named}`;
     return increments.some((one) => isWithin(one.path, path)) ? `increment.${named}` : 'remove';
   };
+  if (isClosed(definition, context.definitions.api)) checkDefinedOperations(definition, operations, argumentOf);
   return updaterOf(context, definition.name, operations, attachments, argumentOf, size);
 }
 
@@ -179,7 +198,7 @@ function removals(
   { principal }: SharedContext,
 ): readonly UpdateOperation[] {
   return names.map((name, index) => {
-    const key = storedKey(fields, name);
+    const key = keyNamed(fields, name);
     if (Object.hasOwn(set, key))
       throw new BadUserInputError(`remove.${index}`, `${name} is in set as well: choose one`);
     if (!principal.isAdmin && isServerSet(fieldAt(fields, key)))

@@ -1,6 +1,6 @@
 /** Adds the types `Person`, `PersonField` and `PersonConflict`. */
 import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
-import { shownNames } from '../../definitions/names.ts';
+import { idNameOf, shownNames } from '../../definitions/names.ts';
 import { hasNonNull } from '../../definitions/non-null.ts';
 import type { ConflictShape } from '../../resolvers/document.ts';
 import { globalId } from '../../resolvers/typed/documents.ts';
@@ -67,13 +67,16 @@ export const addFieldEnum = (builder: Builder, { name, type, fields }: Collectio
     values: fieldValues(Object.entries(fields)),
   });
 
-/** The values of an enum of fields. Resolvers get the keys under which documents store the fields. */
+/**
+ * The values of an enum of fields. Resolvers get the keys under which documents store the fields. A result shows a key
+ * by its last name, so `roomId` comes before `room`.
+ */
 export const fieldValues = (fields: readonly (readonly [string, FieldDefinition])[]) =>
   Object.fromEntries(
     fields.flatMap(([key, field]) =>
-      shownNames(key, field).map(({ name, deprecated }) => [
-        name,
-        { value: key, description: `The field \`${name}\`.`, deprecationReason: deprecated },
-      ]),
+      shownNames(key, field).flatMap(({ name, deprecated }) => {
+        const value = { value: key, description: `The field \`${name}\`.`, deprecationReason: deprecated };
+        return [idNameOf(name, field) ?? [], name].flat().map((one) => [one, value]);
+      }),
     ),
   );

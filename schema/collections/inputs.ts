@@ -6,10 +6,10 @@
 import type { InputRefShape } from '@pothos/core';
 import { type ComparedType, testsOf, typesByKind } from '../../definitions/comparisons.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
-import { firstName, idField, nestedType, shownNames } from '../../definitions/names.ts';
+import { firstName, idNameOf, nestedType, shownNames, storedKey } from '../../definitions/names.ts';
 import { defaultsOf } from '../../definitions/required.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
-import { definedFields, hasItems, holds } from '../../definitions/values.ts';
+import { definedFields, fieldAt, hasItems, holds, referenceIn } from '../../definitions/values.ts';
 import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
 import { unconverted } from '../../resolvers/typed/inputs.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
@@ -26,6 +26,7 @@ interface InputField {
   readonly description: string;
   readonly deprecationReason: string | undefined;
   readonly required: boolean;
+  readonly extensions?: { readonly secondNameOf: string };
 }
 
 /**
@@ -54,6 +55,16 @@ function inputFields(
   });
 }
 
+/** The members of a write, with `roomId` after the reference `room`. */
+const withIdNames = (fields: Fields, members: readonly InputField[]): readonly InputField[] =>
+  members.flatMap((member) => {
+    const field = fieldAt(fields, storedKey(fields, member.name));
+    const name = field && idNameOf(member.name, field);
+    if (name === undefined) return [member];
+    const description = `The same as \`${member.name}\`.`;
+    return [member, { ...member, name, description, extensions: { secondNameOf: member.name } }];
+  });
+
 const exposed = (t: InputFields, fields: readonly InputField[]) =>
   Object.fromEntries(fields.map(({ name, type, ...described }) => [name, t.field({ type: type(t), ...described })]));
 
@@ -79,24 +90,28 @@ export function creationInput(builder: Builder, definition: CollectionDefinition
   return addInput(builder, definition, types.of(name).names.createInput, 'The fields of a new document.', own);
 }
 
-/** A renamed field may be given by any of its names, and GraphQL deprecates no input that must be given. */
+/** A reference or a renamed field may be given by any of its names, and GraphQL deprecates no required input. */
 const mustBeGiven = (field: FieldDefinition): boolean =>
   field.required === true &&
+  referenceIn(field) === undefined &&
   shownNames('', field).every(({ deprecated }) => deprecated === undefined) &&
   defaultsOf({ field }) === undefined;
 
 const creationFields = (builder: Builder, type: string, fields: Fields, types: SharedTypes): readonly InputField[] =>
-  inputFields(
-    type,
+  withIdNames(
     fields,
-    valueDescription,
-    (field, nested) => {
-      if (field.kind !== 'map' || !definedFields(field).some((member) => mustBeGiven(member.field)))
-        return valueType(field, nested, types);
-      const own = creationFields(builder, nested, field.fields, types);
-      return mapInput(builder, types.takeName(`${nested}CreateInput`), fieldDescription(field), own);
-    },
-    (field) => ({ required: mustBeGiven(field) }),
+    inputFields(
+      type,
+      fields,
+      valueDescription,
+      (field, nested) => {
+        if (field.kind !== 'map' || !definedFields(field).some((member) => mustBeGiven(member.field)))
+          return valueType(field, nested, types);
+        const own = creationFields(builder, nested, field.fields, types);
+        return mapInput(builder, types.takeName(`${nested}CreateInput`), fieldDescription(field), own);
+      },
+      (field) => ({ required: mustBeGiven(field) }),
+    ),
   );
 
 function addInput(
@@ -124,7 +139,10 @@ function addInput(
 }
 
 const documentFields = (type: string, fields: Fields, types: SharedTypes): readonly InputField[] =>
-  inputFields(type, fields, valueDescription, (field, nested) => valueType(field, nested, types));
+  withIdNames(
+    fields,
+    inputFields(type, fields, valueDescription, (field, nested) => valueType(field, nested, types)),
+  );
 
 function valueDescription(field: FieldDefinition): string {
   if (field.kind === 'attachment') return field.description ?? "An attachment's id.";
@@ -200,20 +218,17 @@ const filterFields = (builder: Builder, type: string, fields: Fields, types: Sha
     return filter && (() => filter);
   });
 
-/** Each reference is followed by the field that shows its id. */
+/** Each reference, or set of references, is followed by the field that shows its ids. */
 const withIdFields = (fields: Fields): Fields =>
   Object.fromEntries(
-    Object.entries(fields).flatMap(([key, field]): readonly [string, FieldDefinition][] =>
-      field.kind === 'reference'
-        ? [
-            [key, field],
-            ...shownNames(key, field).map(({ name, deprecated }): [string, FieldDefinition] => [
-              idField(name),
-              { kind: 'id', deprecated },
-            ]),
-          ]
-        : [[key, field]],
-    ),
+    Object.entries(fields).flatMap(([key, field]): readonly [string, FieldDefinition][] => [
+      [key, field],
+      ...shownNames(key, field).flatMap(({ name, deprecated }): [string, FieldDefinition][] => {
+        const idName = idNameOf(name, field);
+        const ids: FieldDefinition = hasItems(field) ? { kind: 'setOf', of: { kind: 'id' } } : { kind: 'id' };
+        return idName === undefined ? [] : [[idName, { ...ids, deprecated }]];
+      }),
+    ]),
   );
 
 const filterDescription = (field: FieldDefinition, name: string): string =>
@@ -282,7 +297,12 @@ export function documentMembers(
       return field.kind === 'setOf' ? valueType(field, nested, types) : (t) => t.listRef('String');
     });
     if (own.length === 0) return undefined;
-    return mapInput(builder, types.takeName(nestedType(type, change)), membersDescriptions[change], own);
+    return mapInput(
+      builder,
+      types.takeName(nestedType(type, change)),
+      membersDescriptions[change],
+      withIdNames(fields, own),
+    );
   };
   return inputOf(definition.type, definition.fields)?.();
 }

@@ -149,15 +149,15 @@ export class SharedTypes {
     return this.#filtersOf(field)?.value;
   }
 
-  /** `ProjectReferenceFilter`: asks about the document to which a reference leads. */
+  /** `ProjectReferenceFilter`: compares a reference, or asks about the document to which it leads. */
   referenceFilter(collection: string): FilterRef {
     const { names, filter } = this.of(collection);
     return this.once(
       names.referenceFilter,
-      `Asks about a document of \`${collection}\`. All given members must hold.`,
+      `Compares the id of a document of \`${collection}\`, or asks about the document. All given members must hold.`,
       (t) => ({
         is: t.field({ type: filter, description: 'The document exists, and this holds for it.' }),
-        exists: t.boolean({ description: 'Whether the field is present; null is present.' }),
+        ...Object.fromEntries(testsByType.ID.map((kind) => [kind, test(t, 'ID', kind)])),
       }),
     );
   }

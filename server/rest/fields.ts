@@ -4,6 +4,7 @@ import { isGranted } from '../../access/rule-list.ts';
 import type { ApiOptions, CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import type { Rule } from '../../definitions/rules.ts';
 import { shownFields } from '../../definitions/shown.ts';
+import { isClosed } from '../../definitions/strict.ts';
 
 const formatOf = (field: FieldDefinition) => (field.kind === 'string' && field.format ? { format: field.format } : {});
 
@@ -13,14 +14,6 @@ function reservesOf(field: FieldDefinition) {
 }
 
 const detailsOf = (field: FieldDefinition) => ({ ...formatOf(field), ...reservesOf(field) });
-
-/**
- * An app that serves only its own SDL expects all other fields to be hidden, but devices get whole documents. So its
- * imports reject undefined fields, unless no device gets the collection, or the app says `strict: false`.
- */
-function isClosed(definition: CollectionDefinition, { generated }: Pick<ApiOptions, 'generated'>): boolean {
-  return !generated && definition.api !== false && definition.strict !== false;
-}
 
 /**
  * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets

@@ -64,7 +64,6 @@ describe('the option indexes', () => {
 
   it.each([
     [[['shop', 'titel']], `collection "orders": index ['shop', 'titel']: there is no field titel: did you mean title?`],
-    [[['shopId']], 'name the reference, shop'],
     [[['notes.first']], 'only the fields of a map have names of their own'],
     [[['address']], 'name its fields, such as address.city'],
     [[['shop', '_id']], 'every index ends with _id by itself'],

@@ -79,7 +79,7 @@ describe('the start refuses', () => {
     expect(() => definitionsWith({ update: signedIn(true, options) })).toThrow(`access.update: ${problem}`);
   });
 
-  it.each(['eq', 'members'])('%s directly under a reference, and names both remedies', (test) => {
+  it.each(['contains', 'members'])('%s directly under a reference, and names both remedies', (test) => {
     const where: object = { project: { [test]: 'a' } };
 
     expect(() => definitionsWith({}, { read: signedIn(where) })).toThrow(

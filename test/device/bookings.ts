@@ -35,7 +35,7 @@ const collections = {
 export type Collections = typeof collections;
 
 const firstRows = `mutation {
-  upsertRooms(documents: [{ _id: "red", name: "Red" }, { _id: "blue", name: "Blue" }, { _id: "vault", name: "Vault", isSecret: true }]) { __typename }
+  upsertRooms(documents: [{ _id: "red", name: "Red", isSecret: false }, { _id: "blue", name: "Blue", isSecret: false }, { _id: "vault", name: "Vault", isSecret: true }]) { __typename }
   upsertBookings(documents: [
     { _id: "b1", room: "red", spares: ["blue"], startsAt: "2030-01-31T23:30:00Z", price: "0.10", guests: 1, serial: "9007199254740993", margin: 5 }
     { _id: "b2", room: "red", startsAt: "2030-02-02T10:00:00Z", price: "0.20", guests: 4 }

@@ -1,6 +1,6 @@
 /** The types of scopes and optimistic functions follow from the definitions, which an app imports only as a type. */
 import type { testsByType, typesByKind } from '../../../definitions/comparisons.ts';
-import type { Sources } from '../../../definitions/document-types.ts';
+import type { IdName, Sources } from '../../../definitions/document-types.ts';
 import type { ValuesByKind } from '../../../definitions/rule-language.ts';
 import type { Resolvers as TypedResolvers } from '../../../definitions/shared-resolvers.ts';
 import type { MutationTools, Writer } from '../../../definitions/tool-types.ts';
@@ -42,7 +42,7 @@ type IdFilter = Comparisons<{ readonly kind: 'id' }>;
 type FieldFilter<Collections, Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
   ? FieldFilters<Collections, Fields>
   : Field extends { readonly kind: 'reference'; readonly to: infer To }
-    ? { readonly is?: Filter<Collections, To>; readonly exists?: boolean }
+    ? IdFilter & { readonly is?: Filter<Collections, To> }
     : Field extends { readonly kind: 'list' | 'setOf'; readonly of: infer Item }
       ? Comparisons<Item, 'contains' | 'exists'>
       : Field extends { readonly kind: 'mapOf'; readonly of: infer Member }
@@ -51,15 +51,13 @@ type FieldFilter<Collections, Field> = Field extends { readonly kind: 'map'; rea
           ? Comparisons<Field>
           : Comparisons<Field, 'exists'>;
 
-/** The fields that show the ids of references: `jobId`. */
-type IdName<Fields> = {
-  [Name in keyof Fields & string]: Fields[Name] extends { readonly kind: 'reference' } ? `${Name}Id` : never;
-}[keyof Fields & string];
-
+/** Only a reference's own name has `is`. */
 type FieldFilters<Collections, Fields> = {
-  readonly [Name in keyof Fields | IdName<Fields>]?: Name extends keyof Fields
-    ? FieldFilter<Collections, Fields[Name]>
-    : IdFilter;
+  readonly [Name in keyof Fields]?: FieldFilter<Collections, Fields[Name]>;
+} & {
+  readonly [Name in keyof Fields as IdName<Name, Fields[Name]>]?: Fields[Name] extends { readonly kind: 'reference' }
+    ? IdFilter
+    : FieldFilter<Collections, Fields[Name]>;
 };
 
 interface CommonFilters<Collections, Name> {
