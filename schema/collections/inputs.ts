@@ -90,10 +90,9 @@ export function creationInput(builder: Builder, definition: CollectionDefinition
   return addInput(builder, definition, types.of(name).names.createInput, 'The fields of a new document.', own);
 }
 
-/** A reference or a renamed field may be given by any of its names, and GraphQL deprecates no required input. */
+/** A renamed field may be given by any of its names, and GraphQL deprecates no input that must be given. */
 const mustBeGiven = (field: FieldDefinition): boolean =>
   field.required === true &&
-  referenceIn(field) === undefined &&
   shownNames('', field).every(({ deprecated }) => deprecated === undefined) &&
   defaultsOf({ field }) === undefined;
 
@@ -110,7 +109,8 @@ const creationFields = (builder: Builder, type: string, fields: Fields, types: S
         const own = creationFields(builder, nested, field.fields, types);
         return mapInput(builder, types.takeName(`${nested}CreateInput`), fieldDescription(field), own);
       },
-      (field) => ({ required: mustBeGiven(field) }),
+      // GraphQL cannot demand one of a reference's two names, so the write does.
+      (field) => ({ required: mustBeGiven(field) && referenceIn(field) === undefined }),
     ),
   );
 

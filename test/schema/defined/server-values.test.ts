@@ -122,7 +122,7 @@ describe('fields that the server sets', () => {
   it('are not in the typed inputs', async () => {
     const schema = buildSchema(checkDefinitions(definitions)).getTypeMap();
     const fieldsOf = (type: string) => Object.keys(Object(schema[type]).getFields());
-    expect(fieldsOf('IssueInput')).toEqual(['_id', 'team', 'title', 'assignee']);
+    expect(fieldsOf('IssueInput')).toEqual(['_id', 'team', 'teamId', 'title', 'assignee', 'assigneeId']);
     expect(fieldsOf('PageMetaLastInput')).toEqual(['n']);
     const remove = 'mutation { updateIssue(id: "a", remove: [title, author]) { issue { _id } } }';
     expect(await site.ann.refused(remove)).toMatchObject({ code: 'BAD_USER_INPUT', argument: 'remove.1' });

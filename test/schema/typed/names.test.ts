@@ -85,7 +85,7 @@ describe('a name of the definitions', () => {
       const schema = schemaOf(ordered);
       expect(fieldsOf(schema, 'SaleConflict')).toEqual(['a']);
       expect(fieldsOf(schema, 'DerivedSaleConflict')).toContain('retained');
-      expect(fieldsOf(schema, 'DerivedSaleReferenceFilter')).toEqual(['is', 'exists']);
+      expect(fieldsOf(schema, 'DerivedSaleReferenceFilter')).toEqual(['is', 'eq', 'ne', 'in', 'exists']);
       const { salesAggregate, derivedSalesAggregate } = schema.getQueryType()?.getFields() ?? {};
       expect([salesAggregate?.type, derivedSalesAggregate?.type].join()).toBe('SalesAggregate,DerivedSalesAggregate!');
       // Each of the three collections derives LiveSalesAggregate.
