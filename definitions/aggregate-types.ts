@@ -1,5 +1,6 @@
 /** The types of the tool `aggregate`. */
-import type { IdName, NamesOf, Sources, ValueOf } from './document-types.ts';
+import type { NamesOf, Sources, ValueOf } from './document-types.ts';
+import type { IdName } from './names.ts';
 import type { Matching } from './query-types.ts';
 
 type ExactKind = 'int64' | 'uint64' | 'decimal';

@@ -1,6 +1,7 @@
 /** The types of documents and writes in an app's own code. They follow from the definitions of the fields. */
 import type { Json } from '../replica/values/json.ts';
 import type { FieldDefinition } from './definitions.ts';
+import type { IdName } from './names.ts';
 import type { ValuesByKind } from './rule-language.ts';
 
 /** Keeps apart the documents and filters of several collections; no value has it. */
@@ -34,13 +35,6 @@ type FieldsOf<Fields> = string extends keyof Fields
         ? ValueOf<Fields[Name]>
         : ValueOf<Fields[Name]> | null;
     };
-
-/** `roomId` for the reference `room`, `watchersIds` for the set of references `watchers`, and never for others. */
-export type IdName<Name, Field> = Field extends { readonly kind: 'reference' }
-  ? `${Name & string}Id`
-  : Field extends { readonly kind: 'setOf'; readonly of: { readonly kind: 'reference' } }
-    ? `${Name & string}Ids`
-    : never;
 
 /** The fields, with each reference under both of its names. */
 export type WithIdNames<Fields> = string extends keyof Fields

@@ -33,6 +33,13 @@ export const idField = (reference: string): string => `${reference}Id`;
 /** `watchersIds`: the field that shows the ids of the set of references `watchers`. */
 export const idsField = (set: string): string => `${set}Ids`;
 
+/** `roomId` for the reference `room`, `watchersIds` for the set of references `watchers`, and never for others. */
+export type IdName<Name, Field> = Field extends { readonly kind: 'reference' }
+  ? `${Name & string}Id`
+  : Field extends { readonly kind: 'setOf'; readonly of: { readonly kind: 'reference' } }
+    ? `${Name & string}Ids`
+    : never;
+
 /** A name of a field in the API, and what clients should use instead. */
 interface ShownName {
   readonly name: string;

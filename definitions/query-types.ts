@@ -1,5 +1,6 @@
 /** The types of the filters and orders that a custom resolver passes to `find`. */
-import type { Converted, IdName, SentFilter, Sources } from './document-types.ts';
+import type { Converted, SentFilter, Sources } from './document-types.ts';
+import type { IdName } from './names.ts';
 import type { FieldCondition } from './rule-language.ts';
 
 /** The comparisons, with further values as their operands. */

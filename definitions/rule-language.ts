@@ -3,7 +3,7 @@
  * definitions/check-rules.ts checks. The types make a wrong field name, value or key an error in the editor.
  */
 import type { FieldDefinitions } from './definitions.ts';
-import type { IdName } from './document-types.ts';
+import type { IdName } from './names.ts';
 import type { Grantee } from './rules.ts';
 
 /** Carries the fields of a collection through the types; no value has it. */

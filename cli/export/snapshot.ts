@@ -85,7 +85,7 @@ export class Copy implements AsyncDisposable {
         if (next.id !== last.id && last.json !== removal) lines.push(last.json);
         last = next;
       }
-      yield lines;
+      if (lines.length > 0) yield lines;
     }
     if (last.json !== removal) yield [last.json];
   }

@@ -4,6 +4,7 @@ import type { ReadFrom } from '../../access/rule-filter.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
+import { testsByType } from '../../definitions/comparisons.ts';
 import type {
   CollectionDefinition,
   FieldDefinition,
@@ -196,6 +197,9 @@ function memberComparisons(member: FieldDefinition, { key, ...conditions }: Type
 function* referenceFilter(field: ReferenceDefinition, { is, ...ofId }: TypedInput, place: Place): Steps<Filter[]> {
   const { to } = field;
   const { path } = place;
+  const stray = Object.keys(ofId).find((kind) => kind !== 'mode' && !testsByType.String.some((test) => test === kind));
+  if (stray !== undefined)
+    throw new BadUserInputError(`${place.argument}.${stray}`, 'is not a condition: compare the id, or use is');
   const filters: Filter[] = [];
   const { join } = place.sight;
   if (is !== undefined && join) filters.push(join(path, yield* sourceBehind(to, is, within(place, 'is'))));

@@ -72,3 +72,19 @@ it('an offline device aggregates what it has synced, and no range of which it la
   expect(await device.read(({ aggregate }) => aggregate('bookings', { where }).groups[0]?.count)).toBe(2);
   expect(await device.read(({ aggregate }) => aggregate('bookings').groups[0]?.count)).toMatch(/may lack documents/);
 });
+
+it('autoSync loads the rows of an aggregate, so that it has the offline writes', async () => {
+  await using world = await World.open();
+  const { device, phone, client } = await openBookings(world, { sync: [], autoSync: true });
+  const where = { room: { eq: 'red' }, startsAt: { gt: new Date('2030-02-01T00:00:00Z') }, guests: undefined };
+  const sum = () => device.read(({ aggregate }) => aggregate('bookings', { where }).groups[0]?.price.sum);
+  expect(await sum()).toBe('0.2');
+  await client.preload('{ read }');
+  phone.goOffline();
+
+  await device.write(
+    ({ upsert }) => upsert('bookings', { room: 'red', startsAt: '2030-03-01T00:00:00Z', price: '1' }).id,
+  );
+
+  expect(await sum()).toBe('1.2');
+});

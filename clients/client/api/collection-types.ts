@@ -1,6 +1,7 @@
 /** The types of scopes and optimistic functions follow from the definitions, which an app imports only as a type. */
 import type { testsByType, typesByKind } from '../../../definitions/comparisons.ts';
-import type { IdName, Sources } from '../../../definitions/document-types.ts';
+import type { Sources } from '../../../definitions/document-types.ts';
+import type { IdName } from '../../../definitions/names.ts';
 import type { ValuesByKind } from '../../../definitions/rule-language.ts';
 import type { Resolvers as TypedResolvers } from '../../../definitions/shared-resolvers.ts';
 import type { MutationTools, Writer } from '../../../definitions/tool-types.ts';

@@ -28,7 +28,7 @@ describe('the input', () => {
     const schema = buildSchema(checkDefinitions(collections));
 
     expect(inputOf(schema, 'JobCreateInput')).toBe(
-      '_id: ID, crew: ID!, title: String!, state: State, place: JobPlaceCreateInput, after: ID',
+      '_id: ID, crew: ID, crewId: ID, title: String!, state: State, place: JobPlaceCreateInput, after: ID, afterId: ID',
     );
     expect(inputOf(schema, 'JobPlaceCreateInput')).toBe('street: String!, floor: Int');
   });

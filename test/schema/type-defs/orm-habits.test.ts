@@ -12,11 +12,8 @@ const collections = {
 const siteWith = (typeDefs: string, resolvers) =>
   createTestSite({ collections: t.defineCollections(collections, { typeDefs, resolvers, api: { generated: false } }) });
 
-const noReferenceCondition = 'where.user.eq: is not a condition: use is or exists, or test the id with where.userId';
-
 it.each([
-  ['photos', { user: { eq: 'ann' } }, noReferenceCondition],
-  ['photos', { user: { eq: 'ann', exists: true } }, noReferenceCondition],
+  ['photos', { user: { name: 'Ann' } }, 'where.user.name: is not a condition: compare the id, or use is'],
   ['users', { photos: { every: {} } }, 'where.photos.every: is not a condition: use some or none'],
   ['users', { name: 'Ann' }, 'where.name: must be a condition, such as { eq: … }'],
   ['users', { name: { in: 'Ann' } }, 'where.name.in: must be a list'],
