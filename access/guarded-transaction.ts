@@ -1,4 +1,5 @@
 /** Gives each request of a mutation a writer that holds it to the rules. */
+import type { Checks } from '../replica/checks.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { DocumentWriter, FilterOfMany, RequestOfMany, RequestResult, Requests } from '../replica/transaction.ts';
@@ -9,6 +10,13 @@ import type { Rights } from './rights.ts';
 
 /** Must only read and write through the writer, as it runs again at commit. */
 export type GuardedRequest<Result extends RequestResult> = (writer: GuardedWriter, newId: () => string) => Result;
+
+/** With which rights a transaction reads. */
+export interface Grant {
+  readonly rights: Rights;
+  readonly subject: string | undefined;
+  readonly holdings: Holdings | undefined;
+}
 
 /** The requests of a mutation, each judged by the rules. */
 export class GuardedTransaction {
@@ -54,6 +62,20 @@ export class GuardedTransaction {
     );
     named.#mutation = mutation;
     return named;
+  }
+
+  get grant(): Grant {
+    return { rights: this.#rights, subject: this.#subject, holdings: this.#holdings };
+  }
+
+  /** @see Transaction.verify */
+  verify(verify: (writer: Pick<DocumentWriter, 'checks'>) => Steps<void>): Checks | undefined {
+    return this.#transaction.verify(verify);
+  }
+
+  /** @see Transaction.refresh */
+  refresh(): void {
+    this.#transaction.refresh();
   }
 
   /** @see Transaction.request */

@@ -7,6 +7,7 @@
 import { DocumentNotFoundError, NotUniqueError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import type { DefinedCollections } from '../definitions/definitions.ts';
+import type { Checks } from '../replica/checks.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import type { Time } from '../replica/crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
@@ -97,6 +98,11 @@ export class GuardedWriter extends GuardedReader {
   /** @see DocumentWriter.time */
   get time(): Time {
     return this.#writer.time;
+  }
+
+  /** @see DocumentWriter.checks */
+  get checks(): Checks {
+    return this.#writer.checks;
   }
 
   /** No rule judges these writes. */

@@ -27,7 +27,8 @@ const changedMeanwhile =
  */
 export function* removeWithDependents(document: StoredDocument, removal: Removal): Steps<boolean> {
   const { writer, definitions, sight, mustBeWhole, onWritten } = removal;
-  if (mustBeWhole && writer.isEarlier) {
+  // A checked mutation's other writes may depend on the removal (C61).
+  if (writer.isEarlier && (mustBeWhole || writer.checks.isChecked)) {
     if (yield* removeWhole(document, removal)) return true;
     throw new PreconditionFailedError(document.collection, document.id, changedMeanwhile);
   }

@@ -43,6 +43,13 @@ export interface Aggregate<Fields> {
   readonly groups: readonly Group<Fields>[];
 }
 
+/** For a collection whose fields the compiler does not know. */
+export interface UntypedAggregate {
+  readonly groups: readonly ({ readonly key: Readonly<Record<string, unknown>>; readonly count: number } & Readonly<
+    Record<string, Numbers<number | string>>
+  >)[];
+}
+
 export interface AggregateOptions<Source extends Sources[string]> extends Matching<Source> {
   /** Documents with the same values in these fields are one group. Without any, all documents are. */
   readonly groupBy?: readonly (keyof GroupKey<Source['fields']>)[] | null | undefined;

@@ -1,7 +1,7 @@
 /** The types of the tools that own code gets outside of a request: in the handler of a sink, and in a schedule. */
 
 import type { Sources } from './document-types.ts';
-import type { EraseOptions, Reader, Writer } from './tool-types.ts';
+import type { EraseOptions, MutationTools, Reader } from './tool-types.ts';
 
 /** Each call of `get`, `find`, `count` or `aggregate` reads the present version. */
 export interface JobTools<Collections extends Sources> extends Reader<Collections> {
@@ -13,7 +13,7 @@ export interface JobTools<Collections extends Sources> extends Reader<Collection
    * @param name tells it from the other transactions of this work; by default, the order of the calls does
    * @returns what `run` returned; undefined if the transaction has counted in an earlier attempt
    */
-  transaction<Result>(run: (writer: Writer<Collections>) => Result, name?: string): Promise<Result | undefined>;
+  transaction<Result>(run: (tools: MutationTools<Collections>) => Result, name?: string): Promise<Result | undefined>;
   /** As in a custom resolver, in a transaction of its own that counts once. */
   erase(collection: keyof Collections, id: string, options?: EraseOptions): Promise<void>;
   endSessions(subject: string): Promise<void>;

@@ -1,11 +1,28 @@
 /** The types of the tools with which an app's own code reads and writes, and of `beforeCommit`. */
 import type { Json } from '../replica/values/json.ts';
 import type { ValueObject } from '../replica/values/value.ts';
-import type { Aggregate, AggregateOptions } from './aggregate-types.ts';
+import type { Aggregate, AggregateOptions, UntypedAggregate } from './aggregate-types.ts';
 import type { AnyDocument, Changes, DocumentOf, NewDocument, Sources, Unnamed } from './document-types.ts';
 import type { Matching, Offset, Query } from './query-types.ts';
 
-/** What a mutation does to a document. */
+/** A collection whose definition a call of `beforeCommit`'s tools does not name. */
+interface Untyped {
+  readonly type: string;
+  readonly fields: Record<string, unknown>;
+}
+
+/** Options as TypeScript can check them: with any filter, order and groups, unless the call names a definition. */
+type OptionsOf<Source extends Sources[string], Options> = string extends keyof Source['fields']
+  ? { readonly [Name in keyof Options]?: unknown }
+  : Options;
+
+/** The numbers of an untyped group are under the names of their fields. */
+type AggregateOf<Fields> = string extends keyof Fields ? UntypedAggregate : Aggregate<Fields>;
+
+/**
+ * What a mutation does to a document. The tools read all documents as the mutation leaves them, whatever the rules say.
+ * For the types of their fields, name the collection's definition: `get<typeof projects>('projects', after.project)`.
+ */
 interface Change<Fields> {
   /** Undefined if the mutation creates the document. */
   readonly before: Unnamed<Fields> | undefined;
@@ -13,14 +30,22 @@ interface Change<Fields> {
   readonly after: Unnamed<Fields> | undefined;
   /** Who sent the mutation, also for what its resolvers write with `asAdmin`. */
   readonly principal: OperationContext['principal'];
-  /**
-   * Reads any document as the mutation leaves it, whatever the rules say. Undefined if there is none. For the types of
-   * its fields, name the collection's definition: `get<typeof projects>('projects', after.project)`.
-   */
-  readonly get: <Source extends Sources[string] = { readonly type: string; readonly fields: Record<string, unknown> }>(
+  readonly get: <Source extends Sources[string] = Untyped>(
     collection: string,
-    id: string | null | undefined,
+    id: Maybe<string>,
   ) => Unnamed<Source['fields']> | undefined;
+  readonly find: <Source extends Sources[string] = Untyped>(
+    collection: string,
+    query?: NoInfer<OptionsOf<Source, Query<Source> & Offset>>,
+  ) => Unnamed<Source['fields']>[];
+  readonly count: <Source extends Sources[string] = Untyped>(
+    collection: string,
+    query?: NoInfer<OptionsOf<Source, Matching<Source>>>,
+  ) => number;
+  readonly aggregate: <Source extends Sources[string] = Untyped>(
+    collection: string,
+    options?: NoInfer<OptionsOf<Source, AggregateOptions<Source>>>,
+  ) => AggregateOf<Source['fields']>;
 }
 
 /** Why a change is refused, as clients get it. */
@@ -35,8 +60,8 @@ export type BeforeCommit<Fields> = (change: Change<Fields>) => Refusal<Fields> |
 
 /** Reads the version that the whole operation shows; in a mutation, with what the operation has written so far. */
 export interface Reader<Collections extends Sources> {
-  /** Undefined if there is no such document, or the caller may not see it. @param id `_id` or global id */
-  get<Name extends keyof Collections>(collection: Name, id: string): DocumentOf<Collections[Name]> | undefined;
+  /** Undefined if there is no id, or the caller sees no such document. @param id `_id` or global id */
+  get<Name extends keyof Collections>(collection: Name, id: Maybe<string>): DocumentOf<Collections[Name]> | undefined;
   find<Name extends keyof Collections>(
     collection: Name,
     query?: Query<Collections[Name]> & Offset,
@@ -55,9 +80,9 @@ interface Precondition {
   readonly ifUnchangedSince?: string | null | undefined;
 }
 
-/** Reads and writes within a transaction. Refused writes throw, and undo the whole operation. */
+/** Reads and writes within a transaction. What it reads is still true at the commit. Refused writes throw. */
 export interface Writer<Collections extends Sources> extends Pick<Reader<Collections>, 'get'> {
-  /** Sees the writes of the transaction so far, and of other replicas those that have arrived. */
+  /** Sees the writes of the transaction so far. */
   find<Name extends keyof Collections>(
     collection: Name,
     query?: Query<Collections[Name]> & Offset,
@@ -137,11 +162,9 @@ export interface EraseOptions {
 
 /** What a shared resolver reads with, under the caller's rules. */
 export interface ResolverTools<Collections extends Sources>
-  extends Pick<Writer<Collections>, 'find' | 'count' | 'aggregate'> {
+  extends Pick<Writer<Collections>, 'get' | 'find' | 'count' | 'aggregate'> {
   /** Its claims lack `iat`, `exp`, `nbf` and `jti`. */
   readonly principal: OperationContext['principal'];
-  /** Undefined if there is no id, or the caller sees no such document. @param id `_id` or global id */
-  get<Name extends keyof Collections>(collection: Name, id: Maybe<string>): DocumentOf<Collections[Name]> | undefined;
   /**
    * The collection in which the caller sees a document with this `_id`, as for the types of an interface. No two of
    * these collections may have the same id. Offline, a device needs only that one row.
@@ -177,7 +200,7 @@ export interface ServerTools<Collections extends Sources> {
    */
   transaction<Result extends AnyDocument | readonly AnyDocument[]>(
     context: OperationContext,
-    run: (writer: Writer<Collections>) => Result,
+    run: (tools: MutationTools<Collections>) => Result,
   ): Result;
   /**
    * Subscribes to a query: the first event has its result, and each event after it what a transaction made of it.

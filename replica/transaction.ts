@@ -2,6 +2,7 @@
 
 import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
 import { documentLimits } from '../common/limits/documents.ts';
+import type { Checks } from './checks.ts';
 import type { DocumentName, Intent } from './crdt/delta.ts';
 import type { DocumentState } from './crdt/document-node.ts';
 import type { Stamp } from './crdt/stamp.ts';
@@ -141,6 +142,8 @@ export interface DocumentWriter extends DocumentReader {
   readonly isEarlier: boolean;
   /** Undefined for an ordinary transaction. */
   readonly sight?: MissedRemovals | undefined;
+  /** Takes the reads of an app's own code, which must still be true at the transaction's place in the log. */
+  readonly checks: Checks;
   /**
    * Makes ordinary writes, even in a backdated transaction (W4): they replace all current values, and get `time`.
    * Writes to system collections always do.
@@ -238,11 +241,11 @@ export interface DocumentChange {
  */
 export type CommitCheck = (
   change: DocumentChange,
-  reader: DocumentReader & Pick<DocumentWriter, 'asIfWon' | 'isRemoved'>,
+  reader: DocumentReader & Pick<DocumentWriter, 'asIfWon' | 'isRemoved' | 'checks'>,
 ) => void;
 
 /** The requests of a transaction. */
-export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany'>;
+export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany' | 'verify' | 'refresh'>;
 
 /** The possible results of a request, which are compared between its two runs. */
 export type RequestResult = StoredDocument | readonly (StoredDocument | string)[];
@@ -291,6 +294,22 @@ export interface Transaction {
     filterIn: FilterOfMany<DocumentWriter>,
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]>;
+  /**
+   * For reads by code that does not run again. Calls `verify` in each later run, at this place among the requests. What
+   * it throws refuses the transaction.
+   * @returns the checks of the present run; undefined if the requests have run already, at the commit
+   */
+  verify(verify: (writer: DocumentWriter) => Steps<void>): Checks | undefined;
+  /**
+   * Moves a transaction that has no requests yet to the present version, with this replica's undecided writes. Its
+   * first run then has the results that it will commit, even after its resolver has awaited something.
+   */
+  refresh(): void;
+  /**
+   * Call it if the first run has failed. Settles once the undecided writes that it has seen are decided.
+   * @throws {TransactionConflictError} one of them may be void, and so may the failure
+   */
+  confirmFailure(): Promise<void> | undefined;
   /**
    * Releases the version that is read. Must be called in the end, also after a commit; uncommitted writes are dropped.
    */

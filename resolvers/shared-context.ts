@@ -7,6 +7,7 @@ import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { FilterOfMany, RequestOfMany, RequestResult } from '../replica/transaction.ts';
 import type { AttachmentReader, Attachments } from '../uploads/records/attachments.ts';
+import type { TypedDocument } from './complete.ts';
 import type { DeviceOperation, NewId } from './device-operation.ts';
 import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
@@ -47,6 +48,10 @@ export interface SharedContext {
   readonly principal: Principal;
   readonly definitions: SharedDefinitions;
   readonly reader: SharedReader;
+  /** Set where the reads of an app's tools are checks (C60). They then go through this reader. */
+  readonly checkingReader?: () => SharedReader;
+  /** Set with `checkingReader`: learns of each field that the app reads in a tool's document. */
+  readonly onFieldRead?: (typed: TypedDocument, key: string) => void;
   readonly attachments: Pick<Attachments, 'fileUrl'>;
   readonly turns: Pick<OperationTurns, 'run' | 'runNow'>;
   readonly memory: Pick<RequestMemory, 'retain' | 'retainValue' | 'retainWritten' | 'retainBehindSet' | 'hold'> &

@@ -39,6 +39,7 @@ import { firstNamesIn } from '../resolvers/typed/second-names.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { showingMissingValue, showingPlainErrors } from './plain-errors.ts';
 import { customContext } from './plugin-context.ts';
+import { calledOnce } from './single-calls.ts';
 import { wrapField } from './wrappers.ts';
 
 declare module 'graphql' {
@@ -111,7 +112,8 @@ function unwrap(field: GraphQLField<unknown, Context>): void {
 
 function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const { subscribe } = field;
-  const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
+  const given: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
+  const resolve = runsOnDevices(field) ? given : calledOnce(given, field);
   const withFirstNames = firstNamesIn(field.args);
   field.resolve = (source, args, context, info) => {
     const run = () => {
@@ -180,6 +182,10 @@ export const isCustomField = ({
 }: {
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
 }): boolean => extensions?.[customMark] === true;
+
+/** Whether a field has code that devices lack, and that may therefore have effects outside of the transaction. */
+export const isServerField = (field: GraphQLField<unknown, unknown>): boolean =>
+  isCustomField(field) && !runsOnDevices(field);
 
 /** Only the app knows whether a result may serve several users: it may be a one-time code. */
 export const isPersonalField = (field: GraphQLField<unknown, unknown>): boolean =>

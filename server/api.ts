@@ -150,7 +150,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
     deliveries,
     heap: parts.heap,
     admissions,
-    logEnd: new LogEnd(replica, timers),
+    logEnd: replica.status.storage === 'REDIS' ? new LogEnd(replica, timers) : undefined,
     secrets,
     awaited: sites.awaited,
     cutOff,

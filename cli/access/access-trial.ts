@@ -14,6 +14,7 @@ import { invariant } from '../../common/invariant.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { defaultsFor } from '../../definitions/required.ts';
+import type { Checks } from '../../replica/checks.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../../replica/crdt/writes.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
@@ -104,6 +105,7 @@ class TrialWriter extends GuardedWriter {
 export class SampleDocuments implements DocumentWriter {
   readonly isEarlier = false;
   readonly time = 0;
+  readonly checks: Checks = { isChecked: false, reader: this, readDocument() {}, readField() {}, readQuery() {} };
   readonly #byCollection = new Map<string, Map<string, StoredDocument>>();
 
   add(collection: string, id: string, fields: ValueObject, isCounter: CounterPaths): void {

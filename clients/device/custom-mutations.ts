@@ -3,14 +3,13 @@ import { asError } from '../../common/as-error.ts';
 import { TidelineError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
 import { withInfo } from '../../resolvers/typed/resolver-info.ts';
-import type { writerIn } from '../../resolvers/typed/resolver-writer.ts';
-import type { SharedResolver } from '../../resolvers/typed/shared-tools.ts';
+import type { SharedResolver, writeTools } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppError } from './app-code.ts';
 import { foreignTypeIn, pageResolver } from './custom-fields.ts';
 import type { Variables } from './engine-types.ts';
 
-type Helpers = ReturnType<typeof writerIn>;
+type Helpers = ReturnType<typeof writeTools>;
 
 /** As a method it takes functions that know the types of their arguments and collections. */
 type OptimisticFunction = { run(args: Variables, helpers: Helpers): unknown }['run'];

@@ -47,6 +47,8 @@ export const operationLimits = {
   tokenWaitMilliseconds: 5_000,
   /** How long a read waits for the end of the log: far more than Redis needs, and less than a user notices much. */
   catchUpMilliseconds: 1_000,
+  /** Like that, for every request without a token. Past it, a slow Redis must not make all queries slow. */
+  ownWritesMilliseconds: 100,
   /** `causality.client`, the name of a writer: room for a UUID and a prefix. Only its hash is stored. */
   clientNameCharacters: 128,
   /** How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */

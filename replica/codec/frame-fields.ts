@@ -2,6 +2,7 @@
 import { hasBackfills } from '../crdt/backfill.ts';
 import { isCounterCondition } from '../crdt/counter-conditions.ts';
 import type { Condition, Delta, DocumentOperations } from '../crdt/delta.ts';
+import { isQueryCondition } from '../crdt/query-conditions.ts';
 import type { Earlier, Time } from '../crdt/version.ts';
 import { readBackfills, writeBackfills } from './backfills-codec.ts';
 import type { ByteReader } from './byte-reader.ts';
@@ -9,6 +10,7 @@ import type { ByteWriter } from './byte-writer.ts';
 import { readCounterConditions, writeCounterConditions } from './counter-conditions-codec.ts';
 import { readField, writeField } from './optional-fields.ts';
 import { hasOriginals, readOriginals, writeOriginals } from './originals-codec.ts';
+import { readQueryConditions, writeQueryConditions } from './query-conditions-codec.ts';
 import { sharedName } from './shared-names.ts';
 import { readNumbers, readRefresh, writeNumbers, writeRefresh } from './sites-codec.ts';
 import { readOrigin } from './value-codec.ts';
@@ -29,6 +31,7 @@ const tags = {
   originals: 10,
   backfills: 11,
   counterConditions: 12,
+  queryConditions: 13,
 } as const;
 const clientBytes = 8;
 const transactionBytes = 16;
@@ -54,6 +57,8 @@ export function writeFields(frames: ByteWriter, delta: Delta): void {
     writeField(frames, tags.backfills, () => writeBackfills(frames, delta.operations));
   const ofCounters = conditions?.filter(isCounterCondition);
   if (ofCounters?.length) writeField(frames, tags.counterConditions, () => writeCounterConditions(frames, ofCounters));
+  const ofQueries = conditions?.filter(isQueryCondition);
+  if (ofQueries?.length) writeField(frames, tags.queryConditions, () => writeQueryConditions(frames, ofQueries));
 }
 
 /** @param time that of the transaction @param documents those that it names @throws {MalformedBytesError} */
@@ -69,7 +74,9 @@ export function readFields(reader: ByteReader, time: Time, documents: Delta['ope
   const operations =
     readField(reader, tags.backfills, () => readBackfills(reader, restoring ?? documents)) ?? restoring;
   const ofCounters = readField(reader, tags.counterConditions, () => readCounterConditions(reader));
-  const conditions = ofCounters ? [...(unchanged ?? []), ...ofCounters] : unchanged;
+  const ofQueries = readField(reader, tags.queryConditions, () => readQueryConditions(reader));
+  const further = ofCounters ?? ofQueries;
+  const conditions = further ? [...(unchanged ?? []), ...(ofCounters ?? []), ...(ofQueries ?? [])] : unchanged;
   return { conditions, subject, earlier, observed, refresh, undoes, asAdmin, operations };
 }
 

@@ -5,6 +5,7 @@ import type { Value, ValueObject } from '../values/value.ts';
 import type { Backfill, Backfilling } from './backfill.ts';
 import type { DocumentState } from './document-node.ts';
 import type { Original } from './originals.ts';
+import type { QueryCondition } from './query-conditions.ts';
 import type { Totals } from './totals.ts';
 import type { Context, Earlier, Origin, Time } from './version.ts';
 
@@ -134,7 +135,7 @@ export interface CounterCondition extends DocumentName {
   readonly follows: Decrement | undefined;
 }
 
-export type Condition = UnchangedCondition | CounterCondition;
+export type Condition = UnchangedCondition | CounterCondition | QueryCondition;
 
 export type Numbers = ReadonlyMap<Origin, number>;
 

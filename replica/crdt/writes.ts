@@ -68,6 +68,8 @@ export class DocumentDraft {
   #won: { readonly state: DocumentState | undefined; readonly operations: number } | undefined;
   /** While this is set, a backdated transaction makes ordinary writes, which replace all current values (W4). */
   isAsOfNow = false;
+  /** C61. While this is set, each write of a backdated transaction becomes the shown value. */
+  mustShow = false;
   /**
    * While this is set, the removal of a missing field is logged, so that the undo of an earlier removal sees that
    * somebody else wanted it gone too.
@@ -110,6 +112,11 @@ export class DocumentDraft {
     const root = this.operations.slice(operations).reduce((at, one) => applyEffect(at, one, edit), state?.root);
     this.#won = { state: edit.end(root), operations: this.operations.length };
     return this.#won.state;
+  }
+
+  /** Whether the transaction is backdated, and its client had not seen all of the document. */
+  get hasUnseen(): boolean {
+    return this.#seen?.isWhole === false;
   }
 
   /** Undefined if the next write sees the whole document, and covers it. */
@@ -279,6 +286,16 @@ export class DocumentDraft {
   }
 
   #clear(path: Path, node: DocumentNode | undefined, by: 'remove' | 'map'): void {
+    this.#clearSeen(path, node, by);
+    const left = this.mustShow && this.#earlier && path.length > 0 ? nodeAt(this.#root, path) : undefined;
+    if (left === undefined || !isLive(left)) return;
+    // Null clears a field as well, and the value that the client had not seen can stay beside it as a conflict.
+    if (by === 'remove' && path.length === 1 && shownType(left) === 'REGISTER')
+      this.#assign(path, undefined, null, false);
+    else this.#asOfNow(() => this.#reset(path, left));
+  }
+
+  #clearSeen(path: Path, node: DocumentNode | undefined, by: 'remove' | 'map'): void {
     for (const hint of this.#earlier?.hints?.ofMembers(this.#root, path) ?? nothing) this.#apply(hint);
     const hint = this.#earlier?.hints?.ofClearing(this.#root, path, by === 'remove');
     const former = (this.keepsHistory && this.#earlier?.removalOfReplaced(this.#root, path, hint)) || hint;
@@ -330,11 +347,17 @@ export class DocumentDraft {
     // it.
     const seen = this.#nodeAt(path);
     if (node.counter !== undefined && (seen === undefined || shownType(seen) !== 'REGISTER')) return;
+    this.#asOfNow(() => {
+      if (node.counter !== undefined) this.#reset(path, node);
+      this.#makeCounter(path, shown ?? 0, true);
+    });
+  }
+
+  #asOfNow(write: () => void): void {
     const { isAsOfNow } = this;
     this.isAsOfNow = true;
     try {
-      if (node.counter !== undefined) this.#reset(path, node);
-      this.#makeCounter(path, shown ?? 0, true);
+      write();
     } finally {
       this.isAsOfNow = isAsOfNow;
     }
@@ -406,6 +429,10 @@ export class DocumentDraft {
     if (hints) for (const hint of hints) this.#apply(hint);
     const floors = node === undefined || node instanceof RegisterNode ? nothing : floorsOf(node, path, false);
     this.#apply({ kind: 'assign', path, value, floors, isDefault });
+    const merged = this.mustShow && this.#earlier && !isDefault ? nodeAt(this.#root, path) : undefined;
+    // The value has lost to one with a later time, which it can only replace.
+    if (merged && !equalValues(shownValue(merged), value))
+      this.#asOfNow(() => this.#assign(path, merged, value, false));
   }
 
   #reset(path: Path, node: DocumentNode): void {

@@ -9,6 +9,7 @@
  * 4             4                   versions, undos and erasures
  * 5             4                   backfills in deltas
  * 6             4                   conditions on counters
+ * 7             4                   conditions on queries
  */
 
 import { UnknownFormatError } from '../../common/errors.ts';
@@ -22,8 +23,11 @@ export const firstFormat = 1;
 /** The lowest format that this version writes. It is the newest one that the previous release reads. */
 export const baseFormat = 6;
 
+/** The first format in which a transaction can have conditions on queries (C60). */
+export const checksFormat = 7;
+
 /** The formats that this version reads. A site rises to the last one once all its replicas read it. */
-export const readableFormats: FormatRange = [firstFormat, 6];
+export const readableFormats: FormatRange = [firstFormat, 7];
 
 /** @throws {UnknownFormatError} this version does not read the site's format */
 export function checkFormat(format: number, [from, to]: FormatRange): void {

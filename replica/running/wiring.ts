@@ -132,6 +132,7 @@ export function putTogether(given: WiringOptions): Parts {
       lastNumber,
       idempotent,
       order,
+      format,
       standing,
       timers,
       turns,

@@ -60,6 +60,10 @@ export class Undecided {
     return false;
   }
 
+  idsIn(collection: string): Iterable<string> {
+    return this.#written.idsOf(collection);
+  }
+
   /** The state of a document that they write, if all of them count. */
   outcome(collection: string, id: string): DocumentState | undefined {
     const last = this.#written.get(collection, id)?.at(-1);

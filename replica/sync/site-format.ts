@@ -24,6 +24,8 @@ export class SiteFormat {
   /** The highest format in which this process has seen its site. */
   #seen = firstFormat;
   #upkeep: Promise<void> | undefined;
+  /** Whether a write waits for the newest format. */
+  #isWanted = false;
 
   constructor(options: SiteFormatOptions) {
     this.#options = options;
@@ -39,6 +41,19 @@ export class SiteFormat {
   /** Whether the replica must hear the others before it can tell if the site may get the written format. */
   get isListening(): boolean {
     return this.#dependsOnPeers && !this.#options.peers.hasListened(logLimits.listeningHeartbeats);
+  }
+
+  /**
+   * Asks for a format that a write needs. The site then rises as soon as this replica has heard the running ones,
+   * instead of waiting a minute for one that may come back.
+   * @returns `blocked` while a running replica does not read the format
+   */
+  ask(format: number): 'written' | 'coming' | 'blocked' {
+    const { peers, reads } = this.#options;
+    if (this.written >= format) return 'written';
+    if (reads[1] < format || peers.notReading(format).length > 0) return 'blocked';
+    this.#isWanted = true;
+    return 'coming';
   }
 
   /**
@@ -89,7 +104,8 @@ export class SiteFormat {
     const { log, peers, reads } = this.#options;
     const [, newest] = reads;
     if (log.storage === 'EMBEDDED') return newest;
-    if (peers.hasListened(logLimits.formatHeartbeats) && peers.notReading(newest).length === 0) return newest;
+    const heartbeats = this.#isWanted ? logLimits.listeningHeartbeats : logLimits.formatHeartbeats;
+    if (peers.hasListened(heartbeats) && peers.notReading(newest).length === 0) return newest;
     return this.isListening || this.#olderReplicasProblem() !== undefined ? log.format : this.written;
   }
 

@@ -19,13 +19,31 @@ export interface Ran extends Pick<Run, 'results'> {
 
 /** A transaction that is ready to be staged. */
 export interface Prepared extends Pick<Run, 'again'> {
+  readonly kind: 'prepared';
   readonly view: PrivateView;
   /** Undefined if it has no effect. */
   readonly staged: StagedTransaction | undefined;
 }
 
-/** A promise or an errand: try again after it. Undefined: try again now. */
-export type Attempt = Prepared | Promise<void> | Errand | undefined;
+/** Why a commit runs its requests again later. */
+export type Wait =
+  /** Commits that came earlier, or another replica whose transaction was void, go first. */
+  | { readonly kind: 'turn'; readonly until: Promise<void> }
+  /** The log has yet to decide a transaction that this one has missed, or has built on. */
+  | { readonly kind: 'decisions'; readonly until: Promise<void> | undefined }
+  /** A unique key needs an index that is being built. */
+  | { readonly kind: 'index'; readonly error: UnbuiltIndexError }
+  /** The site is about to get the format in which checks can be logged. */
+  | { readonly kind: 'format' }
+  /** The state has changed during each of several runs, and other commits must get on. */
+  | { readonly kind: 'quiet' }
+  /** Another site has to grant something. */
+  | { readonly kind: 'errand'; readonly errand: Errand };
+
+/** The run does not count, and the next one can follow at once. */
+export const outdated = { kind: 'outdated' } as const;
+
+export type Attempt = Prepared | Wait | typeof outdated;
 
 /** The arguments of a commit, and what its attempts have found. */
 export interface Commit {
@@ -39,6 +57,10 @@ export interface Commit {
   /** Those of the last run. */
   conditions: readonly Condition[] | undefined;
   hasRun: boolean;
+  /** Whether a run has made a check. */
+  isChecked: boolean;
+  /** Whether the log has voided a run. */
+  wasVoid: boolean;
   /** When it first had to wait. */
   since?: number | undefined;
   /** Why its last run failed, while it waits for that index. */

@@ -9,6 +9,7 @@
 import { transactionLimits } from '../../common/limits/transactions.ts';
 import { isCounterCondition } from '../crdt/counter-conditions.ts';
 import type { Condition, Delta } from '../crdt/delta.ts';
+import { isQueryCondition } from '../crdt/query-conditions.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
 
@@ -23,7 +24,16 @@ interface Line {
   waiting: { readonly moved: Promise<void>; readonly move: () => void } | undefined;
 }
 
-const nameOf = ({ collection, id }: Condition): string => `${collection.length} ${collection}${id}`;
+/** Rivals may have different queries, so all conditions on the queries of a collection share one line. */
+const nameOf = (condition: Condition): string =>
+  `${condition.collection.length} ${condition.collection}${isQueryCondition(condition) ? '' : ` ${condition.id}`}`;
+
+/**
+ * A counter at its minimum would be no higher after a turn. The usual loser of a check is refused in its next run, and
+ * never takes its turn, so it gets in line only once it has lost twice.
+ */
+const needsTurn = (condition: Condition): boolean =>
+  isQueryCondition(condition) ? condition.isRepeated : !isCounterCondition(condition);
 
 export class DocumentTurns {
   readonly #timers: Timers;
@@ -37,8 +47,7 @@ export class DocumentTurns {
   /** Takes each conditional transaction of the log. */
   applied({ origin, conditions = [] }: Delta, isVoid: boolean): void {
     if (isVoid) {
-      // A counter at its minimum would be no higher after a turn.
-      const contested = conditions.filter((condition) => !isCounterCondition(condition));
+      const contested = conditions.filter(needsTurn);
       for (const condition of contested.slice(0, transactionLimits.documentTurns.ofOne)) this.#queue(condition, origin);
     } else if (this.#lines.size > 0) for (const condition of conditions) this.#leave(condition, origin);
   }

@@ -86,6 +86,11 @@ export class Drafts extends DocumentMap<Draft> {
     return touched;
   }
 
+  *operations(): Generator<DocumentOperations> {
+    for (const [collection, id, { draft }] of this)
+      if (draft.operations.length > 0) yield { collection, id, operations: draft.operations };
+  }
+
   *changes(implied: ImpliedValues): Generator<DraftedDocument> {
     for (const collection of this.collections())
       for (const [id, { draft, removed }] of this.ofCollection(collection)) {

@@ -15,6 +15,7 @@ import type { Eviction } from '../log/journal.ts';
 import type { Token } from '../names/causality-token.ts';
 import type { Selection } from '../query/filters/selection.ts';
 import { type DocumentKey, indexesOf, type QueryNote } from '../query/indexes/document-reader.ts';
+import { forwardingReader } from '../query/indexes/forwarding-reader.ts';
 import type { IndexShape } from '../query/indexes/index-shape.ts';
 import type { LateIndexes } from '../query/indexes/late-indexes.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
@@ -29,16 +30,31 @@ import { removedAndUpserted } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
+import type { EndedRun } from './check-conditions.ts';
 import type { ClientSight } from './client-sight.ts';
 import type { CounterRun } from './counter-run.ts';
 import { type Draft, Drafts, namesOwnOrigin, undoNotAlone } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
+import { RunChecks } from './run-checks.ts';
 import { RunNotes } from './run-notes.ts';
 
-/** This replica's undecided transactions, and whether a run sees their writes in the documents that it requires. */
+/** This replica's undecided transactions. */
 export interface Beside {
   readonly undecided: Undecided;
-  readonly mayBuildOn: boolean;
+  /** In which documents a run sees their writes: in none, in those that it requires, or in all that it reads by id. */
+  readonly buildsOn: 'none' | 'required' | 'all';
+}
+
+export interface RunOptions {
+  /** Undefined if nothing is undecided. */
+  readonly beside?: Beside | undefined;
+  readonly logged?: LoggedState | undefined;
+  /** Undefined for an ordinary transaction. */
+  readonly sight?: ClientSight | undefined;
+  /** Whether an earlier run has made a check. */
+  readonly wasChecked?: boolean;
+  /** The time that the first run has shown to code which does not run again. This run shows it too. */
+  readonly firstTime?: Time | undefined;
 }
 
 export class PrivateView extends RunNotes implements DocumentWriter {
@@ -59,6 +75,11 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   /** Undefined for an ordinary transaction. */
   sight: ClientSight | undefined;
   #isAsOfNow = false;
+  #checks: RunChecks | undefined;
+  readonly #wasChecked: boolean;
+  readonly #firstTime: Time | undefined;
+  /** Whether it has written to a document of which its client had not seen all. */
+  #hasWrittenUnseen = false;
   /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
   hasMissed = false;
   /** Whether it has seen an undecided write. */
@@ -72,20 +93,72 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   constructor(
     base: OpenView,
     name: { readonly origin: string; readonly number: number; readonly time: Time },
-    beside?: Beside,
-    logged?: LoggedState,
-    sight?: ClientSight,
+    { beside, logged, sight, wasChecked = false, firstTime }: RunOptions = {},
   ) {
     super();
+    this.#wasChecked = wasChecked;
+    this.#firstTime = firstTime;
     this.sight = sight;
     this.#logged = logged;
     this.#beside = beside;
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
-    this.#writer = new DraftWriter(name.origin, name.number, name.time, sight?.earlierAt(name.time));
+    const earlier = sight?.earlierAt(name.time);
+    // With the present time, a checked write wins against the values that its client had not seen (C61).
+    const stamped = earlier && wasChecked ? { ...earlier, time: name.time } : earlier;
+    this.#writer = new DraftWriter(name.origin, name.number, name.time, stamped);
+  }
+
+  get checks(): RunChecks {
+    this.#checks ??= this.#newChecks();
+    return this.#checks;
+  }
+
+  /** Whether it sees every undecided write in the documents that it reads by id. */
+  get buildsOnAll(): boolean {
+    return this.#beside === undefined || this.#beside.buildsOn === 'all';
+  }
+
+  get isChecked(): boolean {
+    return this.#checks?.isChecked ?? this.#wasChecked;
+  }
+
+  /** C61. Whether the run has turned out to be checked, after it was backdated beneath values that it must replace. */
+  get mayHideCheckedWrite(): boolean {
+    return this.#hasWrittenUnseen && this.isChecked && !this.#wasChecked;
+  }
+
+  #newChecks(): RunChecks {
+    const reader = forwardingReader(() => this, {
+      scan: (collection, selection) => this.#scan(collection, selection),
+      count: (collection) => this.#indexes.count(collection),
+      index: (collection, path) => this.#indexes.index(collection, path),
+    });
+    const draftOf = (collection: string, id: string) => this.#drafts.get(collection, id)?.draft;
+    return new RunChecks(
+      { reader, draftOf, buildOn: (collection, id) => this.#buildOn(collection, id) },
+      this.#wasChecked,
+    );
+  }
+
+  /** Call it after the last read and write. */
+  get ended(): EndedRun {
+    const base = this.#base;
+    return {
+      reads: this.checks.byCollection,
+      written: this.#drafts.operations(),
+      changedIds: (collection) => base.changedIds(collection),
+      stagedState: (collection, id) => base.former(collection, id).state,
+      formerState: (collection, id) => this.#former(collection, id).state,
+    };
   }
 
   get time(): Time {
+    return this.#firstTime ?? this.stampTime;
+  }
+
+  /** The time in its delta. */
+  get stampTime(): Time {
     return this.#writer.time;
   }
 
@@ -123,13 +196,24 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   require(collection: string, id: string): void {
     this.#required ??= new DocumentMap();
     if (this.#required.has(collection, id)) return;
-    const { undecided, mayBuildOn } = this.#beside ?? {};
-    const buildsOn = mayBuildOn && undecided?.writes(collection, id) && !this.counters?.formerOf(collection, id);
+    const buildsOn = this.#mayBuildOn(collection, id) && !this.counters?.formerOf(collection, id);
     const former = buildsOn
-      ? { state: undecided?.outcome(collection, id), hidden: false }
+      ? { state: this.#beside?.undecided.outcome(collection, id), hidden: false }
       : this.#former(collection, id);
-    if (buildsOn) this.hasBuiltOn = true;
+    if (buildsOn) this.sight?.noteRead(collection, id);
+    this.hasBuiltOn ||= buildsOn;
     this.#required.set(collection, id, former);
+  }
+
+  /** Without this, each of many checks of one document would wait for the log's answer to the one before it. */
+  #buildOn(collection: string, id: string): void {
+    if (this.#mayBuildOn(collection, id) && !this.#drafts.has(collection, id)) this.require(collection, id);
+  }
+
+  #mayBuildOn(collection: string, id: string): boolean {
+    return (
+      this.#beside !== undefined && this.#beside.buildsOn !== 'none' && this.#beside.undecided.writes(collection, id)
+    );
   }
 
   requireUnchanged(collection: string, id: string, token: Token): void {
@@ -196,7 +280,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   beginUndo({ undoes, earlier }: Undoing): () => void {
     if (this.undoes !== undefined || this.documentCount > 0) throw undoNotAlone();
     [this.undoes, this.sight] = [undoes, undefined];
-    this.#writer = new DraftWriter(this.origin, this.number, this.time, earlier);
+    this.#writer = new DraftWriter(this.origin, this.number, this.stampTime, earlier);
     return () => this.#drafts.seal();
   }
 
@@ -208,7 +292,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
 
   /** Runs the checks that its requests have left, and then `check` on each change. */
   *judged(check: CommitCheck | undefined): Steps<void> {
-    yield* this.checks() ?? [];
+    yield* this.commitChecks() ?? [];
     if (check) yield* each(this.changes(), (change) => check(change, this));
   }
 
@@ -250,8 +334,12 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     return allIn(this, collection);
   }
 
-  *scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
+  scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
     this.#noteQuery(collection);
+    return this.#scan(collection, selection);
+  }
+
+  *#scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
     for (const matches of this.#base.scan(collection, selection))
       yield matches.filter(({ id }) => !this.#drafts.has(collection, id));
     const drafts = Array.from(this.#drafts.idsOf(collection), (id) => this.get(collection, id));
@@ -311,6 +399,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   #former(collection: string, id: string): FormerState {
+    if (this.#beside?.buildsOn === 'all' && !this.#pinned(collection, id)) this.#buildOn(collection, id);
     const pinned = this.#pinned(collection, id);
     if (pinned) return pinned;
     if (id !== this.#lastId || collection !== this.#lastCollection) {
@@ -330,6 +419,8 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     this.#undos?.push(this.#savepoint(collection, id));
     const draft = existing ?? this.#newDraft(collection, id);
     draft.draft.isAsOfNow = this.#isAsOfNow;
+    draft.draft.mustShow = this.isChecked;
+    this.#hasWrittenUnseen ||= draft.draft.hasUnseen;
     return draft;
   }
 

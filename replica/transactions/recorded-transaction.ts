@@ -28,4 +28,10 @@ export class RecordedTransaction implements Transaction {
   requestMany<Item extends StoredDocument | string>(): Steps<readonly Item[]> {
     return done(this.request());
   }
+
+  verify(): undefined {}
+
+  refresh(): void {}
+
+  confirmFailure(): undefined {}
 }

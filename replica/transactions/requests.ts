@@ -5,7 +5,9 @@
  */
 import { StoreUnavailableError, TidelineError, TransactionConflictError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
+import type { Checks } from '../checks.ts';
 import { showsSame } from '../crdt/document.ts';
+import type { Time } from '../crdt/version.ts';
 import { atOnce, done, each, type Steps } from '../environment/turns.ts';
 import { compileFilter, type Filter } from '../query/filters/filter.ts';
 import { sameFilter } from '../query/filters/spelling.ts';
@@ -40,33 +42,60 @@ interface RunRequest {
   result: RequestResult;
 }
 
-export class RequestTransaction implements Transaction {
-  /** The version of staging when the transaction began. */
-  readonly stagingVersion: number;
+/** A view for the first run of the requests. */
+export interface FirstRun {
   readonly view: PrivateView;
-  readonly #requests: RunRequest[] = [];
-  readonly #makeId: () => string;
-  readonly #close: () => void;
+  /** Whether a run that began now would find the same. */
+  isCurrent(): boolean;
+  /** @see Transaction.confirmFailure */
+  confirmFailure(): Promise<void> | undefined;
+  close(): void;
+}
+
+export interface RequestOptions {
+  /** @param former the view that this one replaces */
+  open(former?: PrivateView): FirstRun;
+  makeId(): string;
   /** Undefined for a request without an idempotency key. */
   readonly claim: Claim | undefined;
   /** Undefined for an ordinary transaction. */
   readonly earlier: EarlierWrite | undefined;
+}
+
+type Verification = (view: PrivateView) => Steps<void>;
+
+export class RequestTransaction implements Transaction {
+  readonly claim: Claim | undefined;
+  readonly earlier: EarlierWrite | undefined;
+  readonly #options: RequestOptions;
+  readonly #requests: RunRequest[] = [];
+  /** By the number of requests before them. */
+  #verifications: Map<number, Verification[]> | undefined;
+  #first: FirstRun;
+  /** Whether the present view lacks reads that were made before `refresh`. */
+  #hasLeftReads = false;
   #committed = false;
 
-  constructor(
-    view: PrivateView,
-    stagingVersion: number,
-    makeId: () => string,
-    close: () => void,
-    claim: Claim | undefined,
-    earlier: EarlierWrite | undefined,
-  ) {
-    this.earlier = earlier;
-    this.view = view;
-    this.stagingVersion = stagingVersion;
-    this.#makeId = makeId;
-    this.#close = close;
-    this.claim = claim;
+  constructor(options: RequestOptions) {
+    this.#options = options;
+    this.claim = options.claim;
+    this.earlier = options.earlier;
+    this.#first = options.open();
+  }
+
+  get view(): PrivateView {
+    return this.#first.view;
+  }
+
+  /** Whether the first run can be committed as it is. */
+  get isCurrent(): boolean {
+    const { view } = this;
+    return !this.#hasLeftReads && !view.hasMissed && !view.hasBuiltOn && this.#first.isCurrent();
+  }
+
+  /** Set if code that does not run again may have seen the time of the first run, such as in a `createdAt`. */
+  get firstTime(): Time | undefined {
+    return this.#verifications && this.view.time;
   }
 
   get results(): readonly RequestResult[] {
@@ -77,12 +106,41 @@ export class RequestTransaction implements Transaction {
     return this.view;
   }
 
+  verify(verification: Verification): Checks {
+    this.#checkOpen();
+    this.#verifications ??= new Map();
+    this.#verifications.getOrInsert(this.#requests.length, []).push(verification);
+    return this.view.checks;
+  }
+
+  refresh(): void {
+    this.#checkOpen();
+    const former = this.#first;
+    if (this.#requests.length > 0 || (former.isCurrent() && former.view.buildsOnAll)) return;
+    const first = this.#options.open(former.view);
+    this.#hasLeftReads = this.#verifications !== undefined;
+    // A query of the former view may have paused, so that view stays open.
+    const close = () => {
+      former.close();
+      first.close();
+    };
+    this.#first = { ...first, close };
+  }
+
+  confirmFailure(): Promise<void> | undefined {
+    return this.#first.confirmFailure();
+  }
+
+  #checkOpen(): void {
+    if (this.#committed) throw new Error('a transaction takes no more requests once it is committed');
+  }
+
   request<Result extends RequestResult>(run: Request<Result>): Result {
     return atOnce(this.requestInSteps((writer, newId) => done(run(writer, newId))));
   }
 
   *requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result> {
-    if (this.#committed) throw new Error('a transaction takes no more requests once it is committed');
+    this.#checkOpen();
     const ids: string[] = [];
     const result = yield* run(this.view, () => this.#newId(ids));
     this.#requests.push({ run, ids, result });
@@ -125,22 +183,28 @@ export class RequestTransaction implements Transaction {
     let same = true;
     const results: RequestResult[] = [];
     for (const { run, ids, result } of this.#requests) {
+      if (this.#verifications) yield* this.#verified(view, results.length);
       let given = 0;
       const again = yield* run(view, () => ids[given++] ?? this.#newId(ids));
       same &&= isMany(result) && isMany(again) ? yield* sameMembers(result, again) : sameSingle(result, again);
       results.push(again);
     }
+    if (this.#verifications) yield* this.#verified(view, results.length);
     return { results, same };
   }
 
+  *#verified(view: PrivateView, requests: number): Steps<void> {
+    for (const verification of this.#verifications?.get(requests) ?? []) yield* verification(view);
+  }
+
   close(): void {
-    this.#close();
+    this.#first.close();
     // Other requests with the key wait until the commit is answered.
     if (!this.#committed) this.claim?.release();
   }
 
   #newId(ids: string[]): string {
-    const id = this.#makeId();
+    const id = this.#options.makeId();
     ids.push(id);
     return id;
   }
@@ -162,7 +226,7 @@ export function* runAgain(transaction: RequestTransaction, view: PrivateView, ba
   } catch (error) {
     if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
     // A conditional write gets the error of the run on the newer state, such as a value that is taken (C2).
-    if (view.isConditional || transaction.view.isConditional) throw error;
+    if (view.isConditional || view.isChecked || transaction.view.isConditional) throw error;
     throw new TransactionConflictError(
       `what this operation read has changed meanwhile (${error.message}): send it again`,
       { cause: error },

@@ -3,7 +3,7 @@ import { each, type Steps } from '../environment/turns.ts';
 import type { Errand } from '../transaction.ts';
 
 export class RunNotes {
-  #checks: (() => void)[] | undefined;
+  #commitChecks: (() => void)[] | undefined;
   #ends: (() => Steps<void>)[] | undefined;
   errand: Errand | undefined;
   /** @see Delta.undoes */
@@ -30,15 +30,15 @@ export class RunNotes {
   }
 
   atCommit(check: () => void): void {
-    this.#checks ??= [];
-    this.#checks.push(check);
+    this.#commitChecks ??= [];
+    this.#commitChecks.push(check);
   }
 
   noteAdmin(): void {
     this.asAdmin = true;
   }
 
-  protected checks(): Steps<void> | undefined {
-    return this.#checks && each(this.#checks, (left) => left());
+  protected commitChecks(): Steps<void> | undefined {
+    return this.#commitChecks && each(this.#commitChecks, (left) => left());
   }
 }

@@ -14,6 +14,7 @@ import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Link, LinkWatcher } from '../sync/link.ts';
+import type { Wait } from './commit.ts';
 import { DocumentTurns } from './document-turns.ts';
 
 export interface SiteOrderOptions {
@@ -31,6 +32,9 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   #held: { readonly released: Promise<void>; readonly release: () => void } | undefined;
   /** By number, of the transactions whose clients wait: whether they were void. */
   readonly #rulings = new Map<number, boolean | undefined>();
+
+  /** How many transactions of this replica the log has voided. */
+  voidCount = 0;
 
   constructor(options: SiteOrderOptions) {
     this.#options = options;
@@ -54,13 +58,14 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   }
 
   /**
-   * @returns undefined if a transaction with these conditions may be staged now; otherwise settles when to try again
+   * @returns undefined if a transaction with these conditions may be staged now
    * @throws {StoreUnavailableError} the replica is cut off
    */
-  waitToStage(conditions: readonly Condition[]): Promise<void> | undefined {
+  waitToStage(conditions: readonly Condition[]): Wait | undefined {
     this.checkAttached();
     // Behind the commits that are held: they would wait for ever if something were always undecided.
-    return this.#held?.released ?? this.#turns.wait(conditions, this.origin);
+    const until = this.#held?.released ?? this.#turns.wait(conditions, this.origin);
+    return until && { kind: 'turn', until };
   }
 
   /** @throws {StoreUnavailableError} */
@@ -68,7 +73,7 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
     const { kind, problem = 'the site cannot be reached' } = this.#options.link;
     if (kind === 'attached') return;
     throw new StoreUnavailableError(
-      `only the site can decide this write (unique, sequence, ifUnchangedSince, min), but ${problem}`,
+      `only the site can decide this write (a check, unique, sequence, ifUnchangedSince, min), but ${problem}`,
       // The other replicas are most likely cut off too.
       { retry: 'same' },
     );
@@ -104,6 +109,7 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   applied({ delta, isVoid }: PreparedTransaction): void {
     if (delta.conditions === undefined) return;
     if (delta.origin === this.#origin && this.#rulings.has(delta.number)) this.#rulings.set(delta.number, isVoid);
+    if (delta.origin === this.#origin && isVoid) this.voidCount += 1;
     this.#turns.applied(delta, isVoid);
   }
 

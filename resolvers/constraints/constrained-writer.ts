@@ -53,6 +53,8 @@ function constrainedRequests(
     requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
     requestMany: (collection, filterIn, run) =>
       requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
+    verify: (verify) => requests.verify(verify),
+    refresh: () => requests.refresh(),
   };
 }
 
@@ -106,6 +108,9 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
   time: writer.time,
   isEarlier: writer.isEarlier,
   sight: writer.sight,
+  get checks() {
+    return writer.checks;
+  },
   isRemoved: (collection, id) => writer.isRemoved(collection, id),
   redo: (collection, id, intent) => writer.redo(collection, id, intent),
   evict: (collection, id) => writer.evict(collection, id),

@@ -3,15 +3,12 @@
  * in definitions/tool-types.ts hold them to these signatures.
  */
 
-import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import { handled } from '../../common/handled.ts';
-import type { Steps } from '../../replica/environment/turns.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { atOnce, done, type Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../context.ts';
-import { type NewId, seeded } from '../device-operation.ts';
 import { type EraseOptions, eraseDocument } from '../erasure.ts';
 import { openLiveBy } from '../live.ts';
-import { RequestMemory } from '../request-memory.ts';
+import type { SharedContext } from '../shared-context.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { endSessionsOf } from '../viewer.ts';
 import { aggregateDocuments } from './aggregate-tool.ts';
@@ -20,11 +17,12 @@ import { definitionOf } from './collection-named.ts';
 import { events } from './document-events.ts';
 import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
 import { fileUrl } from './file-url.ts';
-import { ResolverDocument } from './resolver-documents.ts';
-import { countDocuments, findDocuments, getDocument, type ResolverQuery, shown, writerIn } from './resolver-writer.ts';
+import type { CallingContext } from './resolver-call.ts';
+import type { ResolverDocument } from './resolver-documents.ts';
+import { transactionOfDocuments } from './resolver-transaction.ts';
+import { countDocuments, findDocuments, getDocument, type ResolverQuery, readingIn, shown } from './resolver-writer.ts';
 import { shared } from './shared-resolver.ts';
 import { liveBy } from './subscriptions.ts';
-import { writeLogger } from './write-log.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
 interface ResolverEvent {
@@ -36,37 +34,31 @@ interface ResolverEvent {
 /** A read that fails at once rejects, too. */
 const inTurns = async <Result>(context: Context, read: Steps<Result>): Promise<Result> => context.turns.run(read);
 
-const reader = (context: Context) => ({
-  get: (collection: string, id: string) => getDocument(context, collection, id),
-  find: (collection: string, query?: ResolverQuery) =>
-    handled(context.memory.amongFinds(() => context.turns.run(findDocuments(context, collection, query)))),
-  count: (collection: string, query?: TypedQueryArguments) =>
-    handled(inTurns(context, countDocuments(context, collection, query))),
-  aggregate: (collection: string, options?: TypedAggregateArguments) =>
-    handled(inTurns(context, aggregateDocuments(context, collection, options))),
-});
+/** In a mutation, what the resolver reads must still be true at the commit. */
+function reading<Result>(context: CallingContext, read: (context: SharedContext) => Steps<Result>): Steps<Result> {
+  const call = context.resolverCall;
+  return call?.isRunning ? call.read(context, (within) => read(readingIn(within))) : read(context);
+}
 
-/** Each run of a transaction reads what it has written so far, and counts the memory of its own writes. */
-export const writerOf = (context: Context, writer: GuardedWriter, newId: NewId) =>
-  writerIn({ ...context, reader: writer, memory: new RequestMemory() }, writer, newId);
+function writing<Result>(context: CallingContext, write: (context: Context) => Result): Result {
+  return context.resolverCall ? context.resolverCall.write(context, write) : write(context);
+}
 
-function transaction(
-  context: Context,
-  run: (writer: ReturnType<typeof writerOf>) => ResolverDocument | readonly ResolverDocument[],
-): ResolverDocument | readonly ResolverDocument[] {
-  if (context.transaction === undefined) throw new Error('custom resolvers can write in mutations only');
-  const stored = (own: ResolverDocument): StoredDocument => ResolverDocument.typed(own).document;
-  const logged = writeLogger(context);
-  const write = (writer: GuardedWriter, newId: NewId): StoredDocument | readonly StoredDocument[] => {
-    const written = run(logged(writerOf(context, writer, newId)));
-    if (written instanceof ResolverDocument) return stored(written);
-    if (Array.isArray(written)) return written.map(stored);
-    throw new Error('the function of a transaction must return a document or a list of documents, and no promise');
+function reader(context: Context) {
+  const finding = (collection: string, query?: ResolverQuery) =>
+    context.turns.run(reading(context, (within) => findDocuments(within, collection, query)));
+  const running = <Result>(read: (context: SharedContext) => Steps<Result>) =>
+    handled(inTurns(context, reading(context, read)));
+  return {
+    get: (collection: string, id?: string | null) =>
+      id == null ? undefined : atOnce(reading(context, (within) => done(getDocument(within, collection, id)))),
+    find: (collection: string, query?: ResolverQuery) =>
+      handled(context.memory.amongFinds(() => finding(collection, query))),
+    count: (collection: string, query?: TypedQueryArguments) =>
+      running((within) => countDocuments(within, collection, query)),
+    aggregate: (collection: string, options?: TypedAggregateArguments) =>
+      running((within) => aggregateDocuments(within, collection, options)),
   };
-  const result = context.transaction.request(
-    seeded(context.device, (writer, newId) => writer.atomically(() => write(writer, newId))),
-  );
-  return 'state' in result ? shown(result, context) : result.map((document) => shown(document, context));
 }
 
 async function openLive(
@@ -93,12 +85,22 @@ const asAdmin = (context: Context): Context => context.asAdmin();
 
 function erase(context: Context, collection: string, id: string, options?: EraseOptions): boolean {
   if (context.transaction === undefined) throw new Error('custom resolvers can erase in mutations only');
-  return eraseDocument(context, definitionOf(context, collection).name, id, options);
+  return writing(context, (within) => eraseDocument(within, definitionOf(within, collection).name, id, options));
 }
 
 function endSessions(context: Context, subject: string): void {
   if (context.transaction === undefined) throw new Error('custom resolvers can end sessions in mutations only');
-  endSessionsOf(context.asAdmin(), subject);
+  writing(context, (within) => endSessionsOf(within.asAdmin(), subject));
 }
 
-export const extensionTools = { shared, reader, transaction, live, events, asAdmin, erase, endSessions, fileUrl };
+export const extensionTools = {
+  shared,
+  reader,
+  transaction: transactionOfDocuments,
+  live,
+  events,
+  asAdmin,
+  erase,
+  endSessions,
+  fileUrl,
+};

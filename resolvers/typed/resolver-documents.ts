@@ -4,18 +4,30 @@ import type { CollectionDefinition, FieldDefinition } from '../../definitions/de
 import { readStored } from '../../definitions/kinds.ts';
 import { idNames } from '../../definitions/names.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
-import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
+import {
+  AttachmentToken,
+  equalValues,
+  isValueObject,
+  type Value,
+  type ValueObject,
+} from '../../replica/values/value.ts';
 import type { TypedDocument } from '../nodes.ts';
 import { documentField } from './values.ts';
 
-export class ResolverDocument {
-  readonly #typed: TypedDocument;
+/** Learns of each field that an app's code reads, by its stored key. */
+export type FieldObserver = (typed: TypedDocument, key: string) => void;
 
-  constructor(typed: TypedDocument) {
+export class ResolverDocument {
+  #typed: TypedDocument;
+  #observer: FieldObserver | undefined;
+
+  constructor(typed: TypedDocument, observer: FieldObserver | undefined) {
     this.#typed = typed;
+    this.#observer = observer;
   }
 
   get _id(): string {
+    this.#observer?.(this.#typed, '_id');
     return this.#typed.document.id;
   }
 
@@ -27,6 +39,27 @@ export class ResolverDocument {
   /** The document as the other resolvers know it. */
   static typed(own: ResolverDocument): TypedDocument {
     return own.#typed;
+  }
+
+  /** A field's value, for the app's code. */
+  static read(own: ResolverDocument, key: string): Value | undefined {
+    own.#observer?.(own.#typed, key);
+    return documentField(own.#typed, key);
+  }
+
+  static observe(own: ResolverDocument, observer: FieldObserver | undefined): void {
+    own.#observer = observer;
+  }
+
+  /** Lets a document show another from now on. */
+  static renew(own: ResolverDocument, newer: ResolverDocument): void {
+    own.#typed = newer.#typed;
+  }
+
+  /** Whether two documents of one collection have the same value in a field. No observer learns of this. */
+  static showSame(one: ResolverDocument, other: ResolverDocument, key: string): boolean {
+    if (key === '_id') return one.#typed.document.id === other.#typed.document.id;
+    return equalValues(documentField(one.#typed, key), documentField(other.#typed, key));
   }
 
   toJSON(): object {
@@ -50,14 +83,15 @@ const classOf = memoized((definition: CollectionDefinition): typeof ResolverDocu
     for (const name of [nameOf([key, field]), ...idNames(key, field).slice(0, 1)])
       Object.defineProperty(made.prototype, name, {
         get(this: ResolverDocument) {
-          return shownTo(field, documentField(ResolverDocument.typed(this), key));
+          return shownTo(field, ResolverDocument.read(this, key));
         },
       });
   }
   return made;
 });
 
-export const resolverDocument = (typed: TypedDocument): ResolverDocument => new (classOf(typed.definition))(typed);
+export const resolverDocument = (typed: TypedDocument, observer?: FieldObserver): ResolverDocument =>
+  new (classOf(typed.definition))(typed, observer);
 
 const memberOf = (map: ValueObject, key: string): Value | undefined => (Object.hasOwn(map, key) ? map[key] : undefined);
 

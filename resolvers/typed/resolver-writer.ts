@@ -21,13 +21,13 @@ import { type ResolverDocument, resolverDocument } from './resolver-documents.ts
 import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
 
 export const shown = (document: StoredDocument, context: SharedContext): ResolverDocument =>
-  resolverDocument({ definition: definitionOf(context, document.collection), document });
+  resolverDocument({ definition: definitionOf(context, document.collection), document }, context.onFieldRead);
 
 export function getDocument(context: SharedContext, collection: string, id: string): ResolverDocument | undefined {
   const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
   const { device, reader } = context;
   device?.observer?.got?.({ collection, id: idNamedBy(collection, id, hasIn(reader)) }, reader.isUnlimited);
-  return found && resolverDocument(found);
+  return found && resolverDocument(found, context.onFieldRead);
 }
 
 export interface ResolverQuery extends TypedQueryArguments {
@@ -78,14 +78,23 @@ function written(document: StoredDocument, context: SharedContext, writer: Share
   return shown(document, context);
 }
 
+/** A write reads too, for its rules and references. Only the tools that read use the checking reader. */
+export const readingIn = (context: SharedContext): SharedContext =>
+  context.checkingReader ? { ...context, reader: context.checkingReader() } : context;
+
+/** The tools that read, in shared resolvers, transactions and `beforeCommit`. */
+export const readerIn = (context: SharedContext) => ({
+  get: (collection: string, id?: string | null) =>
+    id == null ? undefined : getDocument(readingIn(context), collection, id),
+  find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(readingIn(context), collection, query)),
+  count: (collection: string, query?: TypedQueryArguments) =>
+    atOnce(countDocuments(readingIn(context), collection, query)),
+  aggregate: (collection: string, options?: TypedAggregateArguments) =>
+    atOnce(aggregateDocuments(readingIn(context), collection, options)),
+});
+
 /** Own code may catch the error of a write, so each is atomic. */
 export const writerIn = (context: SharedContext, writer: SharedWriter, newId: NewId) => ({
-  get: (collection: string, id: string) => getDocument(context, collection, id),
-  find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
-  count: (collection: string, query?: TypedQueryArguments) => atOnce(countDocuments(context, collection, query)),
-  aggregate: (collection: string, options?: TypedAggregateArguments) =>
-    atOnce(aggregateDocuments(context, collection, options)),
-
   upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
     return writer.atomically(() => written(atOnce(upsert(writer, newId)), context, writer));

@@ -1,11 +1,10 @@
 /** The result of a shared mutation as an idempotency key records it: its documents, and JSON for the rest. */
 import { ResultNotKeptError } from '../../common/errors.ts';
 import { isRecord } from '../../common/is-record.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 
-interface Outline {
-  readonly documents: readonly StoredDocument[];
+export interface Outline {
+  readonly documents: readonly ResolverDocument[];
   /** Undefined if JSON cannot hold the value. */
   readonly json: string | undefined;
 }
@@ -20,17 +19,18 @@ function isJson(value: unknown): boolean {
 }
 
 export function outlineOf(value: unknown): Outline {
-  const documents: StoredDocument[] = [];
-  function replace(this: Readonly<Record<string, unknown>>, key: string): unknown {
-    const member = this[key];
-    if (member instanceof ResolverDocument)
-      return { [mark]: documents.push(ResolverDocument.typed(member).document) - 1 };
+  const documents: ResolverDocument[] = [];
+  // JSON.stringify would call a document's `toJSON` first, and each field that this reads would become a check.
+  const outlined = (member: unknown): unknown => {
+    if (member instanceof ResolverDocument) return { [mark]: documents.push(member) - 1 };
     if (member instanceof Date) return { [mark]: member.toISOString() };
     if (!isJson(member)) throw new ResultNotKeptError();
-    return member;
-  }
+    if (Array.isArray(member)) return member.map(outlined);
+    if (!isRecord(member)) return member;
+    return Object.fromEntries(Object.entries(member).map(([key, inner]) => [key, outlined(inner)]));
+  };
   try {
-    return { documents, json: JSON.stringify(value ?? null, replace) };
+    return { documents, json: JSON.stringify(outlined(value ?? null)) };
   } catch {
     return { documents: [], json: undefined };
   }

@@ -3,15 +3,12 @@ import type { Principal } from '../../access/principal.ts';
 import { handled } from '../../common/handled.ts';
 import { memoized } from '../../common/memoized.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
-import { atOnce } from '../../replica/environment/turns.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 import type { NewId } from '../device-operation.ts';
 import { encodeGlobalId } from '../global-ids.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
-import { aggregateDocuments } from './aggregate-tool.ts';
-import type { TypedAggregateArguments } from './aggregates.ts';
 import { fileUrl } from './file-url.ts';
-import { countDocuments, findDocuments, getDocument, type ResolverQuery, writerIn } from './resolver-writer.ts';
+import { getDocument, readerIn, readingIn, writerIn } from './resolver-writer.ts';
 
 /** As a method it takes functions that know the types of their parents, arguments and collections. */
 export type SharedResolver = { resolve(parent: unknown, args: unknown, tools: object): unknown }['resolve'];
@@ -52,13 +49,9 @@ function locate(context: SharedContext, collections: readonly string[], id: stri
 
 export const readTools = (context: SharedContext, parent?: unknown) => ({
   principal: sharedPrincipal(context.principal),
-  get: (collection: string, id?: string | null) => (id == null ? undefined : getDocument(context, collection, id)),
+  ...readerIn(context),
   locate: (collections: readonly string[], id?: string | null) =>
-    id == null ? undefined : locate(context, collections, id),
-  find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
-  count: (collection: string, query?: ResolverQuery) => atOnce(countDocuments(context, collection, query)),
-  aggregate: (collection: string, options?: TypedAggregateArguments) =>
-    atOnce(aggregateDocuments(context, collection, options)),
+    id == null ? undefined : locate(readingIn(context), collections, id),
   globalId: (collection: string, id: string) => encodeGlobalId({ view: 'typed', collection, id }),
   fileUrl: (id?: string | null) => fileUrl(context, id, parent),
 });

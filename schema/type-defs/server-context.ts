@@ -4,7 +4,7 @@ import type { IssueToken } from '../../definitions/tool-types.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { eventsWith } from '../../resolvers/typed/document-events.ts';
 import { extensionTools } from '../../resolvers/typed/extension-tools.ts';
-import { transactionOfAnyResult } from '../../resolvers/typed/shared-resolver.ts';
+import { transactionOfAnyResult } from '../../resolvers/typed/resolver-transaction.ts';
 
 export type ServerContexts = (context: Context) => object;
 

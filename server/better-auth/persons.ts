@@ -6,11 +6,9 @@
 import { isRecord } from '../../common/is-record.ts';
 import type { FieldDefinitions } from '../../definitions/definitions.ts';
 import { reference, string } from '../../definitions/field-language.ts';
-import type { writerOf } from '../../resolvers/typed/extension-tools.ts';
+import type { MutationTools } from '../../resolvers/typed/resolver-transaction.ts';
 import { type Column, columnBy, type Model, type Models, modelAt } from './models.ts';
 import type { Row } from './rows.ts';
-
-type Writer = ReturnType<typeof writerOf>;
 
 interface Person {
   readonly id?: unknown;
@@ -30,7 +28,7 @@ export function personFieldsOf(model: Model, models: Models): FieldDefinitions {
 }
 
 /** Ties a row that was just written to its user, or a user to the rows that waited for that address. */
-export function linkPerson(writer: Writer, models: Models, model: Model, row: Row): void {
+export function linkPerson(writer: MutationTools, models: Models, model: Model, row: Row): void {
   const users = modelAt(models, 'user');
   const emailColumn = columnBy(users, 'key', 'email');
   if (model === users) {
@@ -50,7 +48,7 @@ export function linkPerson(writer: Writer, models: Models, model: Model, row: Ro
   if (user || aboutEmail) writer.update(model.collection, String(row.id), { set });
 }
 
-function adoptRows(writer: Writer, models: Models, { id, email }: Person): void {
+function adoptRows(writer: MutationTools, models: Models, { id, email }: Person): void {
   const where = { aboutEmail: { eq: String(email).toLowerCase() }, aboutUser: { exists: false } };
   for (const { collection } of [...models.values()].filter(hasAddress))
     for (const { _id } of writer.find(collection, { where }))

@@ -9,7 +9,7 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { heldValues, holds } from '../../resolvers/constraints/key-values.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
 import { definitionOf } from '../../resolvers/typed/collection-named.ts';
-import { writerOf } from '../../resolvers/typed/extension-tools.ts';
+import { type MutationTools, toolsOf } from '../../resolvers/typed/resolver-transaction.ts';
 import { checkUpsert } from '../../resolvers/typed/writes.ts';
 import type { Run } from './database.ts';
 import { columnBy, type Model, type Models, restrictionsOn, serialsCollection } from './models.ts';
@@ -20,13 +20,13 @@ export class TableWriter {
   readonly #run: Run;
   readonly #model: Model;
   readonly #models: Models;
-  readonly #typed: ReturnType<typeof writerOf>;
+  readonly #typed: MutationTools;
 
   constructor(run: Run, model: Model, models: Models) {
     this.#run = run;
     this.#model = model;
     this.#models = models;
-    this.#typed = writerOf(run.context, run.writer, run.newId);
+    this.#typed = toolsOf(run.context, run.writer, run.newId, true);
   }
 
   find(filter: Filter, first?: number): readonly StoredDocument[] {

@@ -15,6 +15,7 @@ import type { SlowOperation } from '../../resolvers/inspection.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
+import { isFromDevice } from '../operation/device.ts';
 import { replacedValuesIn } from '../operation/device-replaced.ts';
 import { type EarlierRequest, earlierIn, earlierWriteOf } from '../operation/earlier.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
@@ -33,6 +34,7 @@ import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts
 import { IndexPatience } from './index-patience.ts';
 import type { LogEnd } from './log-end.ts';
 import { Mutations } from './mutations.ts';
+import { runAfterOwnWrites } from './own-writes.ts';
 import { Preparer } from './preparer.ts';
 import { PresenceOperations } from './presence-operations.ts';
 import { type PresentRoles, presentRoles } from './present-roles.ts';
@@ -70,7 +72,8 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   readonly deliveries?: SubscriptionsOptions['deliveries'];
   readonly heap?: SubscriptionsOptions['heap'];
   readonly admissions?: Admissions;
-  readonly logEnd?: LogEnd;
+  /** Undefined if no other replica can be ahead of this one. */
+  readonly logEnd?: LogEnd | undefined;
   /** Undefined if nothing is compressed. */
   readonly secrets?: Secrets | undefined;
   /** Throws while the server takes no mutations, although its replica does. */
@@ -288,13 +291,14 @@ export class Execution {
     const work = () => this.roles.ready(request.principal)?.then(run) ?? run();
     const based =
       earlier?.basedOn || earlier?.after ? () => runBased(this.#options.replica, earlier, request, work) : work;
-    const waited = () => {
-      const tokens = operation.isIntrospection ? [] : this.#awaitedBy(request);
-      return tokens.length === 0 ? based() : this.#waitFor(tokens, request).then(based);
-    };
-    const { logEnd } = this.#options;
-    // A mutation must keep its place among those of its batch.
-    return logEnd && !isMutation && asksToCatchUp(request) ? logEnd.reach().then(waited) : waited();
+    const tokens = operation.isIntrospection ? undefined : this.#awaitedBy(request);
+    const waited = () => (tokens?.length ? this.#waitFor(tokens, request).then(based) : based());
+    const { replica, logEnd } = this.#options;
+    if (logEnd === undefined) return waited();
+    if (!isMutation && asksToCatchUp(request)) return logEnd.reach().then(waited);
+    // A device says what it has seen, and its mutations must keep their order.
+    if (tokens?.length !== 0 || earlier !== undefined || isFromDevice(request)) return waited();
+    return runAfterOwnWrites({ replica, logEnd }, operation, request, work);
   }
 
   #mutate(operation: Operation, request: OperationRequest, write: EarlierWrite | undefined): Promise<Result> {

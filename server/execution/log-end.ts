@@ -15,10 +15,10 @@ export class LogEnd {
   }
 
   /** Waits for a limited time. @returns whether the replica has all that the log had */
-  reach(): Promise<boolean> {
+  reach(milliseconds: number = operationLimits.catchUpMilliseconds): Promise<boolean> {
     if (this.#isOverdue) return Promise.resolve(false);
     return new Promise((resolve) => {
-      const timer = this.#timers.after(operationLimits.catchUpMilliseconds, () => {
+      const timer = this.#timers.after(milliseconds, () => {
         this.#isOverdue = true;
         resolve(false);
       });

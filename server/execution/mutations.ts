@@ -11,11 +11,14 @@ import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
 import { eventIdOf } from '../../replica/names/event-id.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
+import { forwardingReader } from '../../replica/query/indexes/forwarding-reader.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
 import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { effectCheckOf } from '../../resolvers/effect-check.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
+import type { CallingContext, ResolverCalls } from '../../resolvers/typed/resolver-call.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { isFromDevice } from '../operation/device.ts';
 import { clientError } from '../operation/graphql-errors.ts';
@@ -41,7 +44,9 @@ interface Mutation {
   readonly operation: Operation;
   readonly request: OperationRequest;
   readonly earlier: EarlierWrite | undefined;
-  readonly patience: IndexPatience;
+  readonly patience: IndexPatience | undefined;
+  /** Undefined unless the operation runs code that only the server has. */
+  readonly resolverCalls: ResolverCalls | undefined;
 }
 
 type MutationsOptions = RunnerOptions & { readonly elapsed: () => number };
@@ -105,7 +110,10 @@ export class Mutations {
   }
 
   #run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
-    return this.#attempt({ operation, request, earlier, patience: new IndexPatience(this.#options) });
+    // Without patience, a read that lacks its index scans, and the operation never starts over.
+    const patience = operation.runsServerCode ? undefined : new IndexPatience(this.#options);
+    const resolverCalls = operation.runsServerCode ? new Map() : undefined;
+    return this.#attempt({ operation, request, earlier, patience, resolverCalls });
   }
 
   #attempt(mutation: Mutation): Promise<Result> {
@@ -125,12 +133,12 @@ export class Mutations {
     const { replica } = this.#options;
     const transaction = replica.begin(earlier);
     const context = this.#runner.contextOf(request, transaction.reader, transaction);
-    patience.begin(transaction.reader);
+    patience?.begin(transaction.reader);
     const data = operation.repetition.execute(request.variables, context, undefined);
     invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
-    const indexed = patience.end();
+    const indexed = patience?.end();
     if (data !== undefined && indexed === undefined && !context.memory.refusal)
-      return this.#commit(transaction, { data }, operation, request, context.warnings);
+      return this.#commit(transaction, { data }, mutation, context);
     // Unlike a query, a mutation cannot start over in the same context: the failed plan has written.
     transaction.close();
     return indexed ? this.#attemptAfter(indexed, mutation) : this.#runIn(replica.begin(earlier), mutation);
@@ -143,10 +151,9 @@ export class Mutations {
   }
 
   async #runOnce(key: IdempotencyKey, mutation: Mutation): Promise<Result> {
-    const { operation, request, earlier } = mutation;
     try {
-      const begun = await this.#options.replica.beginOnce(key, earlier);
-      if ('token' in begun) return await this.#answer(begun, {}, operation, request, undefined);
+      const begun = await this.#options.replica.beginOnce(key, mutation.earlier);
+      if ('token' in begun) return await this.#answer(begun, {}, mutation, undefined);
       return await this.#runIn(begun, mutation);
     } catch (error) {
       return this.#undone(error);
@@ -154,25 +161,29 @@ export class Mutations {
   }
 
   async #runIn(transaction: Transaction, mutation: Mutation): Promise<Result> {
-    const { operation, request, patience } = mutation;
+    const { operation, request, patience, resolverCalls } = mutation;
     try {
-      const context = this.#runner.contextOf(request, transaction.reader, transaction);
+      // A resolver of the server may move the transaction to a later version, after it has awaited something.
+      const reader = resolverCalls ? forwardingReader(() => transaction.reader) : transaction.reader;
+      const context = this.#contextOf(mutation, reader, transaction);
       using sharing = context.memory.share();
       effectCheckOf(context.device)?.begin(context.reader);
-      patience.begin(transaction.reader);
+      patience?.begin(reader);
       const executed = this.#runner.executeWithoutPlan(operation, request, context);
       // Only a mutation that pauses keeps its drafts while others make theirs.
       if (!(executed instanceof Promise)) sharing[Symbol.dispose]();
       const first = executed instanceof Promise ? await executed : executed;
-      const indexed = patience.end();
+      const indexed = patience?.end();
       // Not awaited here, so that the transaction and its idempotency key are given up during the wait.
       if (indexed !== undefined) return this.#attemptAfter(indexed, mutation);
-      if (first.errors !== undefined) return 'data' in first ? { errors: first.errors, data: null } : first;
+      if (first.errors !== undefined) {
+        await transaction.confirmFailure();
+        return 'data' in first ? { errors: first.errors, data: null } : first;
+      }
       const checked = checkEffects(context);
       if (checked instanceof Promise) await checked;
-      if (!isDryRun(request)) return await this.#commit(transaction, first, operation, request, context.warnings);
-      const check = commitCheck(this.#options.definitions, request.principal);
-      await context.turns.run(this.#options.replica.rehearse(transaction, check));
+      if (!isDryRun(request)) return await this.#commit(transaction, first, mutation, context);
+      await context.turns.run(this.#options.replica.rehearse(transaction, commitCheck(context, request.principal)));
       return wrote(undefined, first, context.warnings);
     } catch (error) {
       return this.#undone(error);
@@ -181,27 +192,28 @@ export class Mutations {
     }
   }
 
+  #contextOf({ request, resolverCalls }: Mutation, reader: DocumentReader, transaction: Transaction): CallingContext {
+    const context = this.#runner.contextOf(request, reader, transaction);
+    return resolverCalls ? { ...context, resolverCalls } : context;
+  }
+
   /** @param first the result of the operation before the commit */
-  #commit(
-    transaction: Transaction,
-    first: Result,
-    operation: Operation,
-    request: OperationRequest,
-    warnings: Warnings | undefined,
-  ): Promise<Result> {
-    const { replica, definitions } = this.#options;
+  #commit(transaction: Transaction, first: Result, mutation: Mutation, context: Context): Promise<Result> {
+    const { request } = mutation;
     const { principal, trace, chain } = request;
+    const { warnings } = context;
+    const check = commitCheck(context, principal);
     if (chain) this.#follow(chain, transaction);
     const commit = (observer?: StagingObserver) =>
-      replica.commit(
+      this.#options.replica.commit(
         transaction,
         authorOf(principal),
-        commitCheck(definitions, principal),
+        check,
         principal.subject,
         chain ? this.#observerOf(chain, observer) : observer,
       );
     return (trace ? trace.commit(commit) : commit()).then(
-      (committed) => this.#answer(committed, first, operation, request, warnings),
+      (committed) => this.#answer(committed, first, mutation, warnings),
       (error: unknown) => this.#undone(referredToHub(error, request)),
     );
   }
@@ -234,34 +246,27 @@ export class Mutations {
   #answer(
     { token, write, again, replay, made }: Committed,
     first: Result,
-    operation: Operation,
-    request: OperationRequest,
+    mutation: Mutation,
     warnings: Warnings | undefined,
   ): Result | Promise<Result> {
     const { rightsOf, definitions } = this.#options;
-    const shown = taggedFor(rightsOf(request.principal), token);
+    const shown = taggedFor(rightsOf(mutation.request.principal), token);
     let causality: Causality = write === undefined ? { token: shown } : { token: shown, write };
     if (definitions.history && write && made) causality = { token: shown, write, transaction: eventIdOf(made) };
-    if (replay !== undefined) return this.#replay(replay, causality, operation, request);
+    if (replay !== undefined) return this.#replay(replay, causality, mutation);
     return again === undefined
       ? wrote(causality, first, warnings)
-      : this.#executeAgain(again, causality, first, operation, request);
+      : this.#executeAgain(again, causality, first, mutation);
   }
 
   /**
-   * Custom resolvers may fail now, but the mutation is committed: its client must not send it again, so it gets the
-   * first result.
+   * Selects the response from the results of the committed run. The resolvers of that selection may fail now, but the
+   * mutation is committed: its client must not send it again, so it gets the first result.
    */
-  async #executeAgain(
-    again: Transaction,
-    causality: Causality,
-    first: Result,
-    operation: Operation,
-    request: OperationRequest,
-  ): Promise<Result> {
+  async #executeAgain(again: Transaction, causality: Causality, first: Result, mutation: Mutation): Promise<Result> {
     try {
-      const context = this.#runner.contextOf(request, again.reader, again);
-      const shown = await this.#runner.executeWithoutPlan(operation, request, context);
+      const context = this.#contextOf(mutation, again.reader, again);
+      const shown = await this.#runner.executeWithoutPlan(mutation.operation, mutation.request, context);
       return wrote(causality, shown.errors === undefined ? shown : first, context.warnings);
     } finally {
       again.close();
@@ -269,16 +274,12 @@ export class Mutations {
   }
 
   /** Answers a mutation that counted before. */
-  async #replay(
-    { view, results }: Replay,
-    causality: Causality,
-    operation: Operation,
-    request: OperationRequest,
-  ): Promise<Result> {
+  async #replay({ view, results }: Replay, causality: Causality, mutation: Mutation): Promise<Result> {
     using _ = view;
+    const { operation, request } = mutation;
     const { principal } = request;
     const reader = new GuardedReader(view, this.#options.rightsOf(principal), principal.subject);
-    const context = this.#runner.contextOf(request, view, replayedTransaction({ view, results }, reader));
+    const context = this.#contextOf(mutation, view, replayedTransaction({ view, results }, reader));
     return wrote(causality, await this.#runner.executeWithoutPlan(operation, request, context), context.warnings, true);
   }
 

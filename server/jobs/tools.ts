@@ -11,7 +11,8 @@ import type { Transaction } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
 import type { EraseOptions } from '../../resolvers/erasure.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
-import { extensionTools, writerOf } from '../../resolvers/typed/extension-tools.ts';
+import { extensionTools } from '../../resolvers/typed/extension-tools.ts';
+import { type MutationTools, toolsOf } from '../../resolvers/typed/resolver-transaction.ts';
 import { Runner, type RunnerOptions } from '../execution/runner.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
@@ -52,12 +53,10 @@ const keyOf = (parts: readonly unknown[]): IdempotencyKey => ({
   fingerprint: '00000000',
 });
 
-type Writer = ReturnType<typeof writerOf>;
-
 /** definitions/job-tools.ts has their types for own code. */
 export interface Tools extends ReturnType<typeof extensionTools.reader> {
   readonly signal: AbortSignal;
-  transaction(run: (writer: Writer) => unknown, name?: string): Promise<unknown>;
+  transaction(run: (tools: MutationTools) => unknown, name?: string): Promise<unknown>;
   erase(collection: string, id: string, options?: EraseOptions): Promise<unknown>;
   endSessions(subject: string): Promise<unknown>;
 }
@@ -106,7 +105,7 @@ export class JobAccess {
       const context = this.#runner.contextOf({ touched, ...requestOf(principal) }, begun.reader, begun);
       const requested = request(context, begun);
       if (requested instanceof Promise) await requested;
-      const check = commitCheck(this.#options.definitions, principal);
+      const check = commitCheck(context, principal);
       const { token, again, replay } = await replica.commit(begun, author, check, principal.subject);
       again?.close();
       replay?.view.close();
@@ -165,12 +164,12 @@ export class JobAccess {
     for (const outcome of forgotten) await outcome;
   }
 
-  async #transaction(actor: Actor, key: readonly unknown[], run: (writer: Writer) => unknown): Promise<unknown> {
+  async #transaction(actor: Actor, key: readonly unknown[], run: (tools: MutationTools) => unknown): Promise<unknown> {
     let result: unknown;
     const hasCounted = await this.write(actor, key, (context) => {
       invariant(context.transaction !== undefined, 'the context of a transaction has it');
       context.transaction.request((writer, newId) => {
-        result = run(writerOf(context, writer, newId));
+        result = run(toolsOf(context, writer, newId, false));
         if (!(result instanceof Promise)) return [];
         result.catch(() => undefined);
         throw new Error('the function of a transaction must not be async: await what it needs before');

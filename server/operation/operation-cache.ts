@@ -25,7 +25,8 @@ import { LRUCache } from 'lru-cache';
 import { withoutStack } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
-import { isCustomField, isPersonalField } from '../../schema/extension.ts';
+import { isCustomField, isPersonalField, isServerField } from '../../schema/extension.ts';
+import { customMutations } from '../../schema/named-mutations.ts';
 import { isWrappedField } from '../../schema/plugin-context.ts';
 import { fragmentsOf } from './fragments.ts';
 import { clientError, requestError } from './graphql-errors.ts';
@@ -50,6 +51,8 @@ export interface Operation {
   readonly runsCustomResolvers: boolean;
   /** True if its document selects a custom field that is not marked as shared. */
   readonly runsForEachToken: boolean;
+  /** True if its document selects a custom mutation, and a resolver that only the server has. */
+  readonly runsServerCode: boolean;
   /** Set if it also selects what a device needs to merge the result with its rows. */
   readonly isIdentified?: true;
   readonly cost: OperationCost;
@@ -63,6 +66,7 @@ interface KnownDocument {
   readonly readsSchema: boolean;
   readonly runsCustomResolvers: boolean;
   readonly runsForEachToken: boolean;
+  readonly runsServerCode: boolean;
   readonly operations: Map<OperationDefinitionNode, Operation>;
 }
 
@@ -122,7 +126,7 @@ export class Operations {
 
   #operation(
     definition: OperationDefinitionNode,
-    { document, readsSchema, runsCustomResolvers, runsForEachToken }: Omit<KnownDocument, 'operations'>,
+    { document, readsSchema, runsCustomResolvers, runsForEachToken, runsServerCode }: Omit<KnownDocument, 'operations'>,
     characters: number,
   ): Operation {
     // Where a plan fails, the operation starts over: what a custom resolver does elsewhere would happen twice.
@@ -136,6 +140,7 @@ export class Operations {
       readsSchema,
       runsCustomResolvers,
       runsForEachToken,
+      runsServerCode,
       cost: new OperationCost(this.#schema, document, definition),
       repetition: new Repetition(this.#schema, document, definition, room, readsSchemaOnly),
     };
@@ -160,11 +165,17 @@ export class Operations {
       readsSchema,
       runsCustomResolvers,
       runsForEachToken: runsCustomResolvers && selects(this.#schema, document, isPersonalField),
+      runsServerCode: runsCustomResolvers && runsServerCode(this.#schema, document),
       operations: new Map(),
     };
     this.#documentsByQuery.set(query, known);
     return known;
   }
+}
+
+function runsServerCode(schema: GraphQLSchema, document: DocumentNode): boolean {
+  const mutations = new Set<object>(customMutations(schema));
+  return selects(schema, document, (field) => mutations.has(field)) && selects(schema, document, isServerField);
 }
 
 export function selects(

@@ -219,7 +219,7 @@ export class Prefix implements Touched {
    */
   *prepare(entry: LogEntry, deltas = deltasOf(entry), options?: PrepareOptions): Steps<PreparedEntry> {
     const { indexes } = this.documents;
-    const earlier = new EarlierInEntry(this.documents);
+    const earlier = new EarlierInEntry(this);
     const transactions: PreparedTransaction[] = [];
     // A draft begins from settled pages.
     if (options?.isAhead) yield* indexes.store.settle();

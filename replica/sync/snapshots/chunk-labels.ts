@@ -14,6 +14,8 @@ export class ChunkLabels {
   readonly #ends: ChunkEnd[] = [];
   /** The position at which the newest chunk was written. */
   newest: Position;
+  /** Like `newest`, among the chunks with documents. The rulings follow these chunks (C5). */
+  #newestOfDocuments: Position = 0;
 
   /** @param begin where the generation began */
   constructor(begin: Head) {
@@ -22,6 +24,7 @@ export class ChunkLabels {
 
   /** Must be called with the chunks in the order of their indexes. */
   add({ label, end }: Pick<Chunk, 'label' | 'end'>): void {
+    if (this.#ends.at(-1) !== 'REST') this.#newestOfDocuments = Math.max(this.#newestOfDocuments, label.position);
     this.#positions.push(label.position);
     this.#ends.push(end);
     this.newest = Math.max(this.newest, label.position);
@@ -29,6 +32,10 @@ export class ChunkLabels {
 
   covers(collection: string, id: string, position: Position): boolean {
     return position <= (this.#positions[this.#chunkOf(collection, id)] ?? 0);
+  }
+
+  coversAny(position: Position): boolean {
+    return position <= this.#newestOfDocuments;
   }
 
   #chunkOf(collection: string, id: string): number {

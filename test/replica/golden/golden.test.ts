@@ -33,6 +33,7 @@ import {
   spokeFacts,
   spokeRecords,
 } from './link-values.ts';
+import { checkedDelta } from './query-values.ts';
 import { observingDelta, refreshDelta } from './sites-values.ts';
 import {
   authoredDelta,
@@ -133,6 +134,11 @@ const formats: Readonly<Record<string, Format>> = {
   },
   'delta 4, made earlier': { write: () => encodeDelta(earlierDelta), read: decodeDelta, value: earlierDelta },
   'delta 4, with backfills': { write: () => encodeDelta(backfillDelta), read: decodeDelta, value: backfillDelta },
+  'delta 4, with conditions on queries': {
+    write: () => encodeDelta(checkedDelta),
+    read: decodeDelta,
+    value: checkedDelta,
+  },
   'delta 4, of a spoke': { write: () => encodeDelta(observingDelta), read: decodeDelta, value: observingDelta },
   'delta 4, a refresh': { write: () => encodeDelta(refreshDelta), read: decodeDelta, value: refreshDelta },
   'entry 2 of batch 4': ofEntry(3, keyedDelta),

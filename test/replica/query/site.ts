@@ -104,7 +104,7 @@ export class SiteReplica {
     const base = this.state.staging.views.open('');
     const name = { origin: this.#origin, number: this.#number, time: this.#site.time * 1024 };
     const sight = made && new ClientSight(made, this.state.prefix, { places: () => true });
-    const view = new PrivateView(base, name, undefined, undefined, sight);
+    const view = new PrivateView(base, name, { sight });
     try {
       requests(view);
     } catch (error) {

@@ -64,6 +64,7 @@ export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPe
     hubCollections: () => undefined,
     ...{ state, queue, journal, clock, random, lastNumber, idempotent, appliedDocuments },
     order: new SiteOrder({ state, link: inside.link, timers: site.timers, newOrigin: () => 'a.cccccccc' }),
+    format: { ask: () => 'written' },
     standing: new Standing(state, inside.link),
     timers: site.timers,
     origin: me,
