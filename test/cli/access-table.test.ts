@@ -164,3 +164,21 @@ tests:
     expect(checkTable(text, definitions)).toEqual({ expectations: 2, faults: [] });
   });
 });
+
+it('a user has the roles that the sample documents give', () => {
+  const staff = collection('Employee', { role: string() }, { access: { read: role('owner') } });
+  const roles = { collection: 'staff', subject: '_id', role: 'role' } as const;
+  const table = `documents:
+  staff:
+    ann: { role: owner }
+    bob: { role: desk }
+tests:
+  - as: ann
+    may: [read staff/bob]
+  - as: bob
+    may: [read staff/ann]`;
+
+  const { faults } = checkTable(table, checkDefinitions(defineCollections({ staff }, { roles })));
+
+  expect(faults).toMatchObject([{ line: 9, problem: expect.stringContaining('needs the role owner') }]);
+});

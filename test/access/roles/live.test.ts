@@ -131,6 +131,26 @@ it('a demoted user leaves the rooms that they may no longer read', async () => {
   expect(members.at(-1)?.data).toEqual({ presence: { members: [] } });
 });
 
+it("a device's queued mutation lacks the role that the one before it gave up", async () => {
+  const { world, a } = await openClinic();
+  await employ(a, 'ann', ['owner']);
+  const device = await world.openDevice({ name: 'desk', server: a, token: await tokenOf({ sub: 'ann' }) });
+  const { client } = device.openTab({ sync: [{ collection: 'bookings' }, { collection: 'staff' }] });
+  await client.synced();
+  device.goOffline();
+  await client.execute('mutation { updateEmployee(id: "of ann", set: { roles: [] }) { __typename } }');
+  await client.execute('mutation { updateBooking(id: "anns", set: { note: "late" }) { __typename } }');
+
+  // The second mutation then runs before the first is in the log.
+  a.link.conditions.latency = [50, 50];
+  device.goOnline();
+  await settled();
+
+  expect(client.status.get().refused).toMatchObject([
+    { document: expect.stringContaining('updateBooking'), error: { code: 'FORBIDDEN' } },
+  ]);
+});
+
 describe.each<[string, ProxyBehaviour, object]>([
   ['with its own scopes', {}, { sync: [{ collection: 'bookings' }] }],
   ['with autoSync, in a tunnel', { upgrades: 'refuse' }, {}],
