@@ -10,6 +10,7 @@ const parts = new Map<string, () => Promise<unknown>>([
   ['rolling', () => import('./rolling/main.ts')],
   ['bucket', () => import('./bucket.ts')],
   ['stock', () => import('./stock.ts')],
+  ['bookings', () => import('./bookings.ts')],
   ['namespaces', () => import('./namespaces.ts')],
 ]);
 
