@@ -68,9 +68,14 @@ export class GuardedTransaction {
     return { rights: this.#rights, subject: this.#subject, holdings: this.#holdings };
   }
 
+  /** @see Transaction.checks */
+  get checks(): Checks | undefined {
+    return this.#transaction.checks;
+  }
+
   /** @see Transaction.verify */
-  verify(verify: (writer: Pick<DocumentWriter, 'checks'>) => Steps<void>): Checks | undefined {
-    return this.#transaction.verify(verify);
+  verify(verify: (writer: Pick<DocumentWriter, 'checks'>) => Steps<void>): void {
+    this.#transaction.verify(verify);
   }
 
   /** @see Transaction.refresh */

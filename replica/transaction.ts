@@ -245,7 +245,7 @@ export type CommitCheck = (
 ) => void;
 
 /** The requests of a transaction. */
-export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany' | 'verify' | 'refresh'>;
+export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany' | 'checks' | 'verify' | 'refresh'>;
 
 /** The possible results of a request, which are compared between its two runs. */
 export type RequestResult = StoredDocument | readonly (StoredDocument | string)[];
@@ -294,15 +294,17 @@ export interface Transaction {
     filterIn: FilterOfMany<DocumentWriter>,
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]>;
+  /** Those of the first run. Undefined if the requests have run already, at the commit. */
+  readonly checks: Checks | undefined;
   /**
    * For reads by code that does not run again. Calls `verify` in each later run, at this place among the requests. What
    * it throws refuses the transaction.
-   * @returns the checks of the present run; undefined if the requests have run already, at the commit
    */
-  verify(verify: (writer: DocumentWriter) => Steps<void>): Checks | undefined;
+  verify(verify: (writer: DocumentWriter) => Steps<void>): void;
   /**
    * Moves a transaction that has no requests yet to the present version, with this replica's undecided writes. Its
-   * first run then has the results that it will commit, even after its resolver has awaited something.
+   * first run then has the results that it will commit, even after its resolver has awaited something. Later runs show
+   * the same `time` as the first, which that resolver may have read in a `createdAt`.
    */
   refresh(): void;
   /**

@@ -7,6 +7,7 @@ import type { RequestResult, Transaction } from '../transaction.ts';
 /** Runs no request: each returns the next recorded result. */
 export class RecordedTransaction implements Transaction {
   readonly reader: DocumentReader;
+  readonly checks = undefined;
   readonly #nextResult: () => RequestResult;
   readonly close: () => void;
 
@@ -29,7 +30,7 @@ export class RecordedTransaction implements Transaction {
     return done(this.request());
   }
 
-  verify(): undefined {}
+  verify(): void {}
 
   refresh(): void {}
 

@@ -74,6 +74,7 @@ export class RequestTransaction implements Transaction {
   #first: FirstRun;
   /** Whether the present view lacks reads that were made before `refresh`. */
   #hasLeftReads = false;
+  #keepsTime = false;
   #committed = false;
 
   constructor(options: RequestOptions) {
@@ -93,9 +94,9 @@ export class RequestTransaction implements Transaction {
     return !this.#hasLeftReads && !view.hasMissed && !view.hasBuiltOn && this.#first.isCurrent();
   }
 
-  /** Set if code that does not run again may have seen the time of the first run, such as in a `createdAt`. */
+  /** The time that later runs show. @see Transaction.refresh */
   get firstTime(): Time | undefined {
-    return this.#verifications && this.view.time;
+    return this.#keepsTime ? this.view.time : undefined;
   }
 
   get results(): readonly RequestResult[] {
@@ -106,15 +107,19 @@ export class RequestTransaction implements Transaction {
     return this.view;
   }
 
-  verify(verification: Verification): Checks {
+  get checks(): Checks {
+    return this.view.checks;
+  }
+
+  verify(verification: Verification): void {
     this.#checkOpen();
     this.#verifications ??= new Map();
     this.#verifications.getOrInsert(this.#requests.length, []).push(verification);
-    return this.view.checks;
   }
 
   refresh(): void {
     this.#checkOpen();
+    this.#keepsTime = true;
     const former = this.#first;
     if (this.#requests.length > 0 || (former.isCurrent() && former.view.buildsOnAll)) return;
     const first = this.#options.open(former.view);

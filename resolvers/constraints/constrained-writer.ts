@@ -53,6 +53,9 @@ function constrainedRequests(
     requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
     requestMany: (collection, filterIn, run) =>
       requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
+    get checks() {
+      return requests.checks;
+    },
     verify: (verify) => requests.verify(verify),
     refresh: () => requests.refresh(),
   };

@@ -5,6 +5,7 @@
  */
 import { ResultNotKeptError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
+import type { Checks } from '../../replica/checks.ts';
 import { done, type Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../context.ts';
 import { RequestMemory } from '../request-memory.ts';
@@ -70,7 +71,8 @@ export class ResolverCall {
     this.#hasUsedTools = true;
     let held: HeldResult | undefined;
     let latest: unknown;
-    const checks = transaction.verify(function* (writer) {
+    const { checks } = transaction;
+    transaction.verify(function* (writer) {
       if (held === undefined) return;
       const tools = checking(() => writer.checks, transaction.grant, definitions);
       latest = yield* read({ ...context, ...tools, memory: new RequestMemory() });
@@ -95,7 +97,7 @@ export class ResolverCall {
   ): unknown {
     const { transaction, definitions } = context;
     invariant(transaction !== undefined, 'a mutation has a transaction');
-    const observerOf = (checks: Parameters<typeof checking>[0]) =>
+    const observerOf = (checks: () => Checks) =>
       this.merges ? undefined : checking(checks, transaction.grant, definitions).onFieldRead;
     let latest: unknown;
     this.#beforeWrite(context);
@@ -103,7 +105,8 @@ export class ResolverCall {
       latest = run(tools);
       return latest;
     });
-    const checks = transaction.verify((writer) => {
+    const { checks } = transaction;
+    transaction.verify((writer) => {
       const observer = observerOf(() => writer.checks);
       const difference = held.differenceFrom(latest, observer, this.#hasReturned(value));
       if (difference) throw changedMeanwhile('the result of transaction()', difference, returnItself);

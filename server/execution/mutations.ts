@@ -28,6 +28,7 @@ import { isDryRun, type MutationChain, type OperationRequest } from '../operatio
 import { type Causality, type Result, wrote } from '../operation/result.ts';
 import { IndexPatience } from './index-patience.ts';
 import { upsertsOnly } from './only-erased.ts';
+import { requireRoles } from './present-roles.ts';
 import { finalExtensions, isOnlyAssumedTemporary, RepeatedRefusals } from './repeated-refusals.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { referredToHub } from './site-holdings.ts';
@@ -132,7 +133,7 @@ export class Mutations {
     const { operation, request, earlier, patience } = mutation;
     const { replica } = this.#options;
     const transaction = replica.begin(earlier);
-    const context = this.#runner.contextOf(request, transaction.reader, transaction);
+    const context = this.#contextOf(mutation, transaction.reader, transaction);
     patience?.begin(transaction.reader);
     const data = operation.repetition.execute(request.variables, context, undefined);
     invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
@@ -193,6 +194,7 @@ export class Mutations {
   }
 
   #contextOf({ request, resolverCalls }: Mutation, reader: DocumentReader, transaction: Transaction): CallingContext {
+    requireRoles(this.#options.definitions, transaction, request.principal);
     const context = this.#runner.contextOf(request, reader, transaction);
     return resolverCalls ? { ...context, resolverCalls } : context;
   }

@@ -8,11 +8,13 @@
  */
 import { filterOfSubject, subjectOf, withGrantedRoles } from '../../access/granted-roles.ts';
 import type { Principal } from '../../access/principal.ts';
-import { StoreUnavailableError } from '../../common/errors.ts';
+import { StoreUnavailableError, TransactionConflictError } from '../../common/errors.ts';
 import type { Definitions, RolesDefinition } from '../../definitions/definitions.ts';
+import { done } from '../../replica/environment/turns.ts';
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
 import { awaitIndexes, hasLateIndexes } from '../../replica/query/plans/needed-index.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { Transaction } from '../../replica/transaction.ts';
 import { watch } from '../deciders/records.ts';
 
 export interface PresentRoles {
@@ -45,6 +47,15 @@ const onlyOfTokens: PresentRoles = {
 
 export const presentRoles = ({ roles }: Definitions, replica: Replica): PresentRoles =>
   roles === undefined ? onlyOfTokens : new RolesOfDocuments(roles, replica);
+
+/** A11. Refuses a transaction whose sender's roles change before its commit. A device then sends it again. */
+export function requireRoles({ roles }: Definitions, transaction: Transaction, principal: Principal): void {
+  if (roles === undefined || principal.subject === undefined) return;
+  transaction.verify((reader) => {
+    if (withGrantedRoles(roles, reader, principal) === principal) return done(undefined);
+    throw new TransactionConflictError('your roles have changed meanwhile: send the operation again');
+  });
+}
 
 interface Holder {
   readonly principal: Principal;

@@ -55,6 +55,15 @@ export const clinicWith = (options: Options = {}) =>
     sinks: { changes: feed({ collections: ['bookings'], read: desk }) },
     extend(builder, { shared, asAdmin, transaction }) {
       builder.queryField('myRoles', (t) => t.stringList({ resolve: shared(resolvers.Query.myRoles) }));
+      builder.mutationField('noteSlowly', (t) =>
+        t.field({
+          type: 'Booking',
+          async resolve(_, __, context) {
+            await new Promise((resolve) => setTimeout(resolve, 10_000));
+            return transaction(context, ({ update }) => update('bookings', 'anns', { set: { note: 'late' } }));
+          },
+        }),
+      );
       builder.mutationField('becomeFirstOwner', (t) =>
         t.field({
           type: 'Employee',

@@ -36,6 +36,18 @@ it('a user has the roles of their token and of each of their documents', async (
   expect((await ask(a, {}, '{ viewer { roles } }')).data).toEqual({ viewer: { roles: [] } });
 });
 
+it('A11: a mutation that began before a demotion does not commit after it', async () => {
+  const { a, world } = await openClinic();
+  await employ(a, 'ann', ['desk']);
+  const slow = ask(a, await user('ann'), 'mutation { noteSlowly { note } }');
+  await world.pass(1_000);
+
+  await employ(a, 'ann', []);
+
+  expect((await slow).errors).toMatchObject([{ extensions: { code: 'TRANSACTION_CONFLICT' } }]);
+  expect((await ask(a, admin, '{ booking(id: "anns") { note } }')).data).toEqual({ booking: { note: null } });
+});
+
 it('rules, beforeCommit and the JSON API follow each change, with the same token', async () => {
   const { a } = await openClinic();
   const ann = await user('ann');
