@@ -37,7 +37,7 @@ function warn(topic: string, message: string): void {
 
 export const command = new Command('infer')
   .description('Prints a definitions file for the data of a file, for a GraphQL schema, or for a stored collection.')
-  .argument('[file...]', 'a file that tideline import reads, or the .graphql files of a schema; - is standard input')
+  .argument('[file...]', 'a file that tideline import reads, or the files of a GraphQL schema; - is standard input')
   .option('--collection <name>', "by default the file's name; without a file, the collection of a running server")
   .option('--id <field>', "the field whose value is to become the document's _id")
   .option('--output <file>', 'a new file for the definitions, in place of standard output')
@@ -56,11 +56,13 @@ withReadingOptions(command, 'graphql').action(async (paths: readonly string[], f
 /** The comments of the definitions say what to do next, but only a terminal shows them. */
 const areShown = (output: string | undefined): boolean => output === undefined && process.stdout.isTTY;
 
-function definitionsFor(paths: readonly string[], { format, ...others }: Flags): Promise<string> {
+async function definitionsFor(paths: readonly string[], { format, ...others }: Flags): Promise<string> {
   const [path, second] = paths;
   if (path === undefined) return ofStored(others);
   if (format === 'graphql') return ofSchema(paths, others);
-  if (format === undefined && paths.every(isSchemaFile)) return ofSchema(paths, others);
+  const mayBeSchema = format === undefined && others.list === undefined;
+  const areSchemas = await Promise.all(paths.map((one) => mayBeSchema && isSchemaFile(one, others.encoding)));
+  if (areSchemas.every(Boolean)) return ofSchema(paths, others);
   if (second !== undefined) throw new Error('name one file of data, or only the .graphql files of a schema');
   return ofFile(path, { ...others, format });
 }
