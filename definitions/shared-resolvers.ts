@@ -6,7 +6,7 @@ import type { MutationTools, ResolverTools } from './tool-types.ts';
 export interface ResolverInfo {
   readonly fieldName: string;
   readonly parentType: { readonly name: string };
-  /** `mutation` only for a field of `Mutation`. */
+  /** `mutation` only for a field of `Mutation`, or of a namespace of mutations. */
   readonly operation: { readonly operation: 'query' | 'mutation' };
 }
 
@@ -17,11 +17,10 @@ type Resolver<Parent, Tools> = {
 
 type Fields<Parent, Tools> = Readonly<Record<string, Resolver<Parent, Tools>>>;
 
-/** A custom scalar, such as a `GraphQLScalarType`. */
-interface Scalar {
-  readonly serialize: (value: never) => unknown;
-  readonly parseValue?: (json: never) => unknown;
-}
+/** A custom scalar, such as a `GraphQLScalarType`, in the notation of graphql-js 16 or 17. */
+type Scalar =
+  | { readonly serialize: (value: never) => unknown; readonly parseValue?: (json: never) => unknown }
+  | { readonly coerceOutputValue: (value: never) => unknown; readonly coerceInputValue?: (json: never) => unknown };
 
 /**
  * By type and field: functions that run at the server and on devices. Use it with `satisfies`, and declare the types of

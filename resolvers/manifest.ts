@@ -1,4 +1,5 @@
 /** What a device knows of the API, as plain JSON. The server and the device share this file. */
+import type { DirectiveLocation } from 'graphql';
 import type { CollectionDefinition, FieldDefinition } from '../definitions/definitions.ts';
 import type { DerivedNames } from '../definitions/names.ts';
 import type { Json } from '../replica/values/json.ts';
@@ -6,8 +7,11 @@ import type { Path } from '../replica/values/keypath.ts';
 
 type ByName<Member> = Readonly<Record<string, Member>>;
 
-/** A type as GraphQL spells it, such as `[ID!]`, and perhaps a default value. */
-export type ManifestInput = string | readonly [type: string, defaultValue: unknown];
+/**
+ * A type as GraphQL spells it, such as `[ID!]`, and perhaps a default value. If the app's code makes that value, JSON
+ * may distort it, so the device parses the literal.
+ */
+export type ManifestInput = string | readonly [type: string, defaultValue: unknown, literal?: string];
 
 export type ManifestOutput = string | readonly [type: string, args: ByName<ManifestInput>];
 
@@ -37,6 +41,8 @@ export interface ManifestObject {
   /** The non-null fields that only the server has, also of `Query`. */
   readonly nonNull?: readonly string[];
   readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
+  /** Its fields are mutations, except those that show a property. */
+  readonly isNamespace?: true;
   /** A collection's type is no `Node`, because of its own `id`. */
   readonly lacksNode?: true;
   /** The custom fields that have a shared resolver, or show a property. */
@@ -97,8 +103,16 @@ export interface ManifestCollection
   readonly decidesRights?: boolean | undefined;
 }
 
+export interface ManifestDirective {
+  readonly locations: readonly DirectiveLocation[];
+  readonly args: ByName<ManifestInput>;
+  readonly isRepeatable: boolean;
+}
+
 export interface Manifest {
   readonly types: ByName<ManifestType>;
+  /** The app's directives that operations may have, and that nothing runs. Left out if there are none. */
+  readonly directives?: ByName<ManifestDirective> | undefined;
   /** The names in this schema of what is built in. */
   readonly names: Readonly<Record<'Node' | 'node' | 'nodes' | 'viewer', string>>;
   readonly collections: readonly ManifestCollection[];

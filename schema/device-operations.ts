@@ -1,7 +1,8 @@
-/** Tells the operation of a device which of its root fields runs. */
-import type { GraphQLResolveInfo, GraphQLSchema } from 'graphql';
+/** Tells the operation of a device which of its mutations runs. One in a namespace has a key such as `tasks.add`. */
+import { type GraphQLResolveInfo, type GraphQLSchema, responsePathAsArray } from 'graphql';
 import type { Context } from '../resolvers/context.ts';
 import { effectCheckOf } from '../resolvers/effect-check.ts';
+import { mutationFields } from './mutation-fields.ts';
 import { type Wrapper, wrapField } from './wrappers.ts';
 
 const maySkip = ({ parentType, fieldName }: GraphQLResolveInfo): boolean =>
@@ -9,7 +10,7 @@ const maySkip = ({ parentType, fieldName }: GraphQLResolveInfo): boolean =>
 
 const entering: Wrapper = {
   wrap: (resolve) => (source, args, context: Context, info) => {
-    const responseKey = String(info.path.key);
+    const responseKey = responsePathAsArray(info.path).join('.');
     context.device?.enter(responseKey);
     const effects = effectCheckOf(context.device);
     if (effects && !maySkip(info)) effects.enter(responseKey);
@@ -20,5 +21,5 @@ const entering: Wrapper = {
 };
 
 export function addDeviceOperations(schema: GraphQLSchema): void {
-  for (const field of Object.values(schema.getMutationType()?.getFields() ?? {})) wrapField(field, entering);
+  for (const { field } of mutationFields(schema)) wrapField(field, entering);
 }

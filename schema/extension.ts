@@ -148,7 +148,7 @@ const hasSharedResolver = ({ extensions }: GraphQLField<unknown, Context>): bool
 
 /** A field of `typeDefs` without a resolver shows a property of its parent, which a device does too. */
 const runsOnDevices = (field: GraphQLField<unknown, Context>): boolean =>
-  hasSharedResolver(field) || field.extensions.showsProperty === true;
+  hasSharedResolver(field) || field.extensions.shownProperty !== undefined;
 
 export const hasSharedResolvers = memoized((schema: GraphQLSchema): boolean =>
   Object.values(schema.getTypeMap()).some(
@@ -161,10 +161,15 @@ export const hasSharedResolvers = memoized((schema: GraphQLSchema): boolean =>
  * the server has code for the field that a device lacks, such as the guard of a Pothos plugin.
  */
 export function sharingOf(field: GraphQLField<unknown, Context>): Sharing | undefined {
-  const { pothosResolveWrapped, pothosExposedField, pothosOriginalResolve } = field.extensions;
+  const {
+    pothosResolveWrapped,
+    pothosExposedField,
+    shownProperty = pothosExposedField,
+    pothosOriginalResolve,
+  } = field.extensions;
   if (!isCustomField(field) || pothosResolveWrapped) return undefined;
   if (hasSharedResolver(field)) return { relation: field.extensions.relation };
-  if (typeof pothosExposedField === 'string') return { property: pothosExposedField };
+  if (typeof shownProperty === 'string') return { property: shownProperty };
   return pothosOriginalResolve === undefined ? { property: field.name } : undefined;
 }
 

@@ -1,5 +1,6 @@
 /** The types of a manifest: those that its root fields lead to, without what only the server answers. */
 import {
+  astFromValue,
   type GraphQLArgument,
   type GraphQLField,
   type GraphQLInputField,
@@ -14,8 +15,10 @@ import {
   isInterfaceType,
   isNonNullType,
   isScalarType,
+  isSpecifiedDirective,
   isSpecifiedScalarType,
   isUnionType,
+  print,
 } from 'graphql';
 import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
@@ -31,6 +34,7 @@ import {
 import { scalars } from '../resolvers/scalars.ts';
 import { hasSharedResolvers, isCustomField, sharingOf } from './extension.ts';
 import { defaultOf } from './graphql-versions.ts';
+import { isNamespace } from './mutation-fields.ts';
 import { hasGlobalId } from './own-ids.ts';
 import { isPendingField } from './pending-fields.ts';
 import { implementsNode } from './types/node.ts';
@@ -38,17 +42,21 @@ import { isUploadScalar } from './upload-scalar.ts';
 
 type Field = GraphQLField<unknown, unknown>;
 
-/**
- * @param omitted the collections that the device does not learn of
- * @param seesGenerated whether the user may select the generated root fields
- */
+interface Extent {
+  /** Whether the user may select the generated root fields. */
+  readonly seesGenerated: boolean;
+  /** Whether the device accepts the app's directives in operations. */
+  readonly hasDirectives: boolean;
+}
+
+/** @param omitted the collections that the device does not learn of */
 export function manifestTypes(
   schema: GraphQLSchema,
   names: ApiNames,
   api: Pick<Manifest, 'names' | 'collections' | 'mutations'>,
   omitted: readonly CollectionDefinition[],
-  seesGenerated: boolean,
-): Manifest['types'] {
+  { seesGenerated, hasDirectives }: Extent,
+): Pick<Manifest, 'types' | 'directives'> {
   const list = new TypeList(schema, names, omitted);
   const generated = api.collections.flatMap((collection) => {
     const { aggregateField, ...ofMany } = collection.names;
@@ -68,12 +76,14 @@ export function manifestTypes(
       ...(root === 'query' && list.nonNull(all.filter((field) => !offered.includes(field)))),
     };
   };
-  return {
+  const directives = hasDirectives ? list.directives() : undefined;
+  const types = {
     Query: rootType('query', schema.getQueryType(), [api.names.node, api.names.nodes, api.names.viewer]),
     Mutation: rootType('mutation', schema.getMutationType(), api.mutations),
     Subscription: rootType('subscription', schema.getSubscriptionType(), []),
     ...Object.fromEntries(list.reached()),
   };
+  return { types, directives };
 }
 
 const byName = <Member extends { readonly name: string }, Shown>(
@@ -83,7 +93,12 @@ const byName = <Member extends { readonly name: string }, Shown>(
 
 const isPlain = ({ value }: { readonly value: unknown }) => ['string', 'number', 'boolean'].includes(typeof value);
 
+const asJson = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value, (_, member) => (typeof member === 'bigint' ? String(member) : member)) ?? 'null');
+
 const rootTypes = ['Query', 'Mutation', 'Subscription'];
+
+const placesInOperations = /^(?:QUERY|MUTATION|SUBSCRIPTION|FIELD|VARIABLE_DEFINITION)$|FRAGMENT/;
 
 /** Those of an attachment that sync with its row. */
 const recordFields = ['id', 'size', 'sha256', 'filename', 'contentType', 'metadata'];
@@ -103,7 +118,7 @@ class TypeList {
     this.#schema = schema;
     this.#names = names;
     this.#closed = new Set([
-      ...rootTypes,
+      ...rootTypes.filter((name) => name !== 'Query'),
       names.builtIn('Document'),
       ...omitted.flatMap((one) => [...names.typesOf(one), ...Object.values(names.derived(one.name))]),
     ]);
@@ -113,6 +128,18 @@ class TypeList {
   *reached(): Generator<readonly [string, ManifestType]> {
     for (const type of this.#reached)
       if (!rootTypes.includes(type.name) && !isSpecifiedScalarType(type)) yield [type.name, this.#described(type)];
+  }
+
+  directives(): Manifest['directives'] {
+    const usable = this.#schema
+      .getDirectives()
+      .filter((one) => !isSpecifiedDirective(one) && one.locations.some((place) => placesInOperations.test(place)));
+    if (usable.length === 0) return undefined;
+    return byName(usable, ({ locations, args, isRepeatable }) => ({
+      locations,
+      args: byName(args, (one) => this.#input(one)),
+      isRepeatable,
+    }));
   }
 
   outputs(fields: readonly Field[]): Record<string, ManifestOutput> {
@@ -149,7 +176,7 @@ class TypeList {
     // On a device, an upload is an attachment's id.
     if (isScalarType(type) && isUploadScalar(type)) return { scalar: 'Upload' };
     if (type.extensions.isPlain) return { scalar: '', isPlain: true };
-    if (isScalarType(type)) return { scalar: Object.keys(scalars).find((name) => builtIn(name) === type.name) ?? '' };
+    if (isScalarType(type)) return { scalar: this.#builtInName(type) ?? '' };
     if (isEnumType(type))
       return {
         values: byName(type.getValues(), (one) => (isPlain(one) ? one.value : one.name)),
@@ -191,6 +218,7 @@ class TypeList {
       ...(serverOnly.length > 0 && { serverOnly: serverOnly.map(({ name }) => name) }),
       ...nonNullOf(serverOnly),
       ...(isCustom ? { is: 'custom' } : isNode && { is: 'node' }),
+      ...(isNamespace(type) && { isNamespace: true }),
       ...(isNode && !implementsNode(type, this.#names) && { lacksNode: true }),
       ...(interfaces.length > 0 && { interfaces: interfaces.map((one) => this.#spelt(one)) }),
       ...((isCustom || isNode) && this.shared(all)),
@@ -199,7 +227,31 @@ class TypeList {
 
   #input(member: GraphQLArgument | GraphQLInputField): ManifestInput {
     const value = defaultOf(member);
-    return value === undefined ? this.#spelt(member.type) : [this.#spelt(member.type), value];
+    const type = this.#spelt(member.type);
+    if (value === undefined) return type;
+    const literal = this.#needsApp(member.type) && (member.astNode?.defaultValue ?? astFromValue(value, member.type));
+    return literal ? [type, asJson(value), print(literal)] : [type, value];
+  }
+
+  /** Whether a value of the type may have parts that the app's code has made, and that JSON cannot hold. */
+  #needsApp(type: GraphQLType): boolean {
+    const reached = new Set([getNamedType(type)]);
+    for (const one of reached)
+      if (isInputObjectType(one))
+        for (const field of Object.values(one.getFields())) reached.add(getNamedType(field.type));
+    return [...reached].some((one) => {
+      if (isEnumType(one)) return !one.getValues().every(isPlain);
+      return (
+        isScalarType(one) &&
+        !isSpecifiedScalarType(one) &&
+        !one.extensions.isPlain &&
+        this.#builtInName(one) === undefined
+      );
+    });
+  }
+
+  #builtInName(type: GraphQLNamedType): string | undefined {
+    return Object.keys(scalars).find((name) => this.#names.builtIn(name) === type.name);
   }
 
   #isClosed(type: GraphQLType): boolean {

@@ -34,7 +34,7 @@ export interface ManifestOptions {
 
 /** What users with the same roles have in common. */
 interface SharedPart {
-  readonly members: Pick<Manifest, 'types' | 'names' | 'collections' | 'mutations' | 'renamed'>;
+  readonly members: Pick<Manifest, 'types' | 'directives' | 'names' | 'collections' | 'mutations' | 'renamed'>;
   readonly claims: readonly Path[];
   readonly hash: string;
 }
@@ -130,7 +130,11 @@ function newPart(options: ManifestOptions, seen: readonly SeenCollection[], muta
   const omitted = definitions.collections.filter(({ name }) => !known.has(name));
   const members: SharedPart['members'] = {
     ...api,
-    types: manifestTypes(schema, names, api, omitted, seesGenerated(options)),
+    // A plugin may implement a directive, and only the server has plugins.
+    ...manifestTypes(schema, names, api, omitted, {
+      seesGenerated: seesGenerated(options),
+      hasDirectives: !definitions.plugins,
+    }),
   };
   // The round trip drops undefined members.
   const text = JSON.stringify(members);

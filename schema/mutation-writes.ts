@@ -2,12 +2,12 @@
  * Finds out which collections each custom mutation writes with its user's rights. A resolver's text tells before any
  * request, but hides what its helpers do. Its runs tell that too, but only those since the server's start.
  */
-import type { GraphQLField, GraphQLSchema } from 'graphql';
+import type { GraphQLSchema } from 'graphql';
 import { memoized } from '../common/memoized.ts';
 import type { Definitions } from '../definitions/definitions.ts';
-import type { Context } from '../resolvers/context.ts';
 import { sharedFunctionOf } from '../resolvers/typed/shared-resolver.ts';
 import { logWrites } from '../resolvers/typed/write-log.ts';
+import type { MutationField } from './mutation-fields.ts';
 import { customMutations } from './named-mutations.ts';
 import { wrapField } from './wrappers.ts';
 
@@ -19,9 +19,9 @@ const logsOf = memoized((_: GraphQLSchema) => new Map<string, Set<string>>());
 export const writesInRuns = (schema: GraphQLSchema): MutationWrites => logsOf(schema);
 
 export function watchWrites(schema: GraphQLSchema): void {
-  for (const field of customMutations(schema)) {
+  for (const { name, field } of customMutations(schema)) {
     const collections = new Set<string>();
-    logsOf(schema).set(field.name, collections);
+    logsOf(schema).set(name, collections);
     wrapField(field, {
       wrap: (resolve) => (source, args, context, info) => {
         logWrites(context, collections);
@@ -32,7 +32,7 @@ export function watchWrites(schema: GraphQLSchema): void {
 }
 
 export const writesInTexts = (schema: GraphQLSchema, definitions: Definitions): MutationWrites =>
-  new Map(customMutations(schema).map((field) => [field.name, collectionsIn(textOf(field, definitions))]));
+  new Map(customMutations(schema).map((one) => [one.name, collectionsIn(textOf(one, definitions))]));
 
 const writeCall = /\b(?:upsert|update|remove)\(\s*["'`]([^"'`]+)["'`]/g;
 
@@ -42,9 +42,10 @@ function collectionsIn(text: string): ReadonlySet<string> {
   return new Set(Array.from(text.matchAll(writeCall)).flatMap(([, collection]) => collection ?? []));
 }
 
-function textOf({ name, extensions }: GraphQLField<unknown, Context>, { ownSchema }: Definitions): string {
-  const ofServer: unknown = Object(ownSchema?.serverResolvers.Mutation)[name];
+function textOf({ name, field }: MutationField, { ownSchema }: Definitions): string {
+  const [type = 'Mutation'] = name.split('.').slice(0, -1);
+  const ofServer: unknown = Object(ownSchema?.serverResolvers[type])[field.name];
   // A resolver map may have `{ resolve }` in place of the function.
-  const resolve: unknown = Object(ofServer).resolve ?? ofServer ?? extensions.pothosOriginalResolve;
+  const resolve: unknown = Object(ofServer).resolve ?? ofServer ?? field.extensions.pothosOriginalResolve;
   return String(sharedFunctionOf(resolve) ?? resolve);
 }

@@ -1,26 +1,35 @@
 /** Lets the rules know which writes come from a mutation that `through` names. */
 import { contextCacheSymbol } from '@pothos/core';
-import type { GraphQLField, GraphQLSchema } from 'graphql';
+import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
 import { suggestion } from '../definitions/check-conditions.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { mutationsNamedBy, namedMutations, writeRuleLists } from '../definitions/named-mutations.ts';
 import type { Context } from '../resolvers/context.ts';
 import { isCustomField } from './extension.ts';
+import { type MutationField, mutationFields, rootOfPath } from './mutation-fields.ts';
 import { customContext } from './plugin-context.ts';
 import { wrapField } from './wrappers.ts';
 
-export const customMutations = (schema: GraphQLSchema): readonly GraphQLField<unknown, Context>[] =>
-  Object.values(schema.getMutationType()?.getFields() ?? {}).filter(isCustomField);
+export const customMutations = (schema: GraphQLSchema): readonly MutationField[] =>
+  mutationFields(schema).filter(({ field }) => isCustomField(field));
+
+/** By the place of a root field in one execution: its name, if a rule has it. */
+const namedRoots = new WeakMap<object, string>();
 
 /** @throws {DefinitionError} a rule names something else than a custom mutation */
 export function nameMutations(schema: GraphQLSchema, definitions: Definitions): void {
   const named = namedMutations(definitions.collections);
   if (named.size === 0) return;
   checkNames(schema, definitions);
-  for (const field of customMutations(schema).filter(({ name }) => named.has(name)))
+  for (const { name, field } of customMutations(schema).filter((one) => named.has(one.name) || one.name.includes('.')))
     wrapField(field, {
-      wrap: (resolve) => (source, args, context, info) => resolve(source, args, contextOf(field.name, context), info),
+      wrap: (resolve) => (source, args, context, info) => {
+        if (info.path.prev === undefined) namedRoots.set(info.path, name);
+        // The name of a namespace's root field stands for each field within that has no rule of its own.
+        const mutation = named.has(name) ? name : namedRoots.get(rootOfPath(info.path));
+        return resolve(source, args, mutation === undefined ? context : contextOf(mutation, context), info);
+      },
     });
 }
 

@@ -45,6 +45,8 @@ export interface Narrowing {
   isKept?(type: GraphQLNamedType): boolean;
   /** The name of an object type's copy. */
   nameOf?(type: GraphQLObjectType): string;
+  /** The members of a union's copy. */
+  members?(type: GraphQLUnionType, all: readonly GraphQLObjectType[]): readonly GraphQLObjectType[];
   /** The interfaces that the copy of an object type implements. */
   interfaces?(type: GraphQLObjectType, all: readonly GraphQLInterfaceType[]): readonly GraphQLInterfaceType[];
 }
@@ -94,7 +96,10 @@ export function narrowedSchema(schema: GraphQLSchema, narrowing: Narrowing): Gra
       return new GraphQLInputObjectType({ ...config, fields: () => mapValues(members(config.fields), retyped) });
     }
     if (isUnionType(type))
-      return new GraphQLUnionType({ ...type.toConfig(), types: () => type.getTypes().map(inCopy) });
+      return new GraphQLUnionType({
+        ...type.toConfig(),
+        types: () => (narrowing.members?.(type, type.getTypes()) ?? type.getTypes()).map(inCopy),
+      });
     return isEnumType(type)
       ? new GraphQLEnumType({ ...type.toConfig(), values: members(type.toConfig().values) })
       : type;

@@ -21,7 +21,7 @@ export interface DeclaredTypes {
   complete(schema: GraphQLSchema): GraphQLSchema;
 }
 
-/** The `extensions` of a generated type or field in the schema of `typeDefs`, which leads to it without declaring it. */
+/** The `extensions` of a generated type or field that `typeDefs` leads to, but does not declare. */
 export const borrowedMark = { isBorrowed: true } as const;
 
 export const isBorrowed = ({ extensions }: Pick<GraphQLNamedType, 'extensions'>): boolean =>
@@ -38,6 +38,14 @@ function declaredType(sdl: GraphQLSchema | undefined, name: string): GraphQLName
 /** The app's `typeDefs` alone, without resolvers. Undefined if it has none. */
 const sdlOf = ({ extensions: { sdl } }: GraphQLSchema): GraphQLSchema | undefined => (isSchema(sdl) ? sdl : undefined);
 
+/** By the name of a type, the directives `@key` that `typeDefs` gives it. */
+export type EntityKeys = ReadonlyMap<string, readonly string[]>;
+
+export function entityKeysOf(schema: GraphQLSchema): EntityKeys {
+  const keys = sdlOf(schema)?.extensions.entityKeys;
+  return keys instanceof Map ? keys : new Map();
+}
+
 /** The usual name of each root type that a schema calls otherwise: `Query` for `RootQuery`. */
 export function usualRootNames(schema: GraphQLSchema | undefined): ReadonlyMap<string, string> {
   const roots = {
@@ -50,7 +58,7 @@ export function usualRootNames(schema: GraphQLSchema | undefined): ReadonlyMap<s
   );
 }
 
-/** Keeps each type that `typeDefs` names, also if no field leads to it, and gives the root types their declared names. */
+/** Keeps each type that `typeDefs` names, also if no field leads to it, and calls the root types as it does. */
 export function asDeclared(schema: GraphQLSchema): Pick<Narrowing, 'isKept' | 'nameOf'> {
   const sdl = sdlOf(schema);
   const declaredNames = new Map(Array.from(usualRootNames(sdl), ([declared, usual]) => [usual, declared]));
@@ -90,8 +98,12 @@ export function withoutGenerated(schema: GraphQLSchema, names: ApiNames): GraphQ
   };
   const hasOwnField = (type: GraphQLNamedType) =>
     'getFields' in type && Object.values(type.getFields()).some(isCustomField);
+  // A gateway may ask only for the entities that the SDL names.
+  const keys = entityKeysOf(schema);
+  const ofGateways = keys.size > 0 ? ['_service', '_entities'] : [];
   return narrowedSchema(schema, {
     ...asDeclared(schema),
+    members: (type, all) => (type.name === '_Entity' ? all.filter(({ name }) => keys.has(name)) : all),
     description: sdl?.description ?? undefined,
     member: (_, member) => member,
     isImplementation: (type) => hasOwnField(type) || (returnsNodes && type.name !== names.builtIn('Document')),
@@ -104,7 +116,9 @@ export function withoutGenerated(schema: GraphQLSchema, names: ApiNames): GraphQ
           entries.filter(([, field]) => getNamedType(field.type).name !== names.builtIn('Document')),
         );
       const listed = isObjectType(declared) ? Object.keys(declared.getFields()) : [];
-      const own = entries.filter(([name, field]) => listed.includes(name) || isCustomField(field));
+      const own = entries.filter(
+        ([name, field]) => listed.includes(name) || ofGateways.includes(name) || isCustomField(field),
+      );
       const rank = (name: string) => (listed.includes(name) ? listed.indexOf(name) : listed.length);
       return Object.fromEntries(own.toSorted(([one], [other]) => rank(one) - rank(other)));
     },

@@ -14,8 +14,14 @@ function rethrow(error: unknown): never {
   throw shown(error);
 }
 
+/** In a list, an error fails only its item. */
+function shownItem(item: unknown): unknown {
+  if (item instanceof Promise) return item.then(settled, rethrow);
+  return Array.isArray(item) ? item.map(shownItem) : item instanceof Error ? shown(item) : item;
+}
+
 /** As in graphql-js, a returned error counts as thrown. */
-const settled = (value: unknown): unknown => (value instanceof Error ? rethrow(value) : value);
+const settled = (value: unknown): unknown => (value instanceof Error ? rethrow(value) : shownItem(value));
 
 export function showingPlainErrors(resolve: () => unknown): unknown {
   try {

@@ -18,6 +18,7 @@ import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
+import { orderNamespaces } from './mutation-fields.ts';
 import { watchWrites } from './mutation-writes.ts';
 import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
@@ -80,6 +81,7 @@ export function buildSchema(
   addPendingFields(schema, definitions);
   acceptUploads(schema);
   addDeviceOperations(schema);
+  orderNamespaces(schema);
   profileFields(schema);
   boundResults(schema);
   prepareForApps(schema, definitions);

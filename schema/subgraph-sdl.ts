@@ -4,6 +4,7 @@ import type { CollectionDefinition, Definitions } from '../definitions/definitio
 import { genericRootFields } from '../definitions/generic-names.ts';
 import { appSchema, namesOf, rootsOf } from './app-schema.ts';
 import { narrowedSchema } from './narrowed-schema.ts';
+import { type EntityKeys, entityKeysOf } from './own-schema.ts';
 import { implementsNode } from './types/node.ts';
 
 /**
@@ -34,12 +35,18 @@ export const entityCollections = ({ collections }: Definitions): readonly Collec
 export function subgraphSdl(schema: GraphQLSchema, definitions: Definitions): string {
   const shown = withoutOwnFields(appSchema(schema), definitions);
   const roots = new Map(Array.from(rootsOf(shown).keys(), (root) => [root.name, Object.keys(root.getFields()).length]));
-  const entities = new Set(entityCollections(definitions).map(({ type }) => type));
+  // Without the generated API, an SDL with keys of its own says what the entities are.
+  const own: EntityKeys = definitions.api.generated ? new Map() : entityKeysOf(schema);
+  const entities = new Set(own.size > 0 ? own.keys() : entityCollections(definitions).map(({ type }) => type));
   const bothKeys = directivesIn('@key(fields: "id") @key(fields: "_id")');
   const storedKey = directivesIn('@key(fields: "_id")');
   const shareable = directivesIn('@shareable');
   // `_entities` cannot find a document by an `id` that is a number, or null.
-  const keysOf = (type: string) => (implementsNode(schema.getType(type), namesOf(schema)) ? bothKeys : storedKey);
+  const usualKeysOf = (type: string) => (implementsNode(schema.getType(type), namesOf(schema)) ? bothKeys : storedKey);
+  const keysOf = (type: string) => {
+    const written = own.get(type);
+    return written ? directivesIn(written.join(' ')) : usualKeysOf(type);
+  };
   // A root type may have had only built-in fields.
   const unlessEmpty = ({ name }: Pick<NamedTypeNode, 'name'>) => (roots.get(name.value) === 0 ? null : undefined);
   const marked = visit(parse(printSchema(shown), { noLocation: true }), {
@@ -64,6 +71,7 @@ function withoutOwnFields(schema: GraphQLSchema, { federation }: Definitions): G
   return narrowedSchema(schema, {
     description: schema.description ?? '',
     isImplementation: () => true,
+    isKept: ({ name }) => entityKeysOf(schema).has(name),
     member: (_, member) => member,
     fields(type, fields) {
       const root = roots.get(type);

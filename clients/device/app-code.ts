@@ -2,8 +2,10 @@
  * Calls the app's own resolvers, which may throw anything. A resolver may also catch the error by which a tool reports
  * missing rows or a pause. That error is then thrown again, so a `catch` cannot turn it into a wrong answer.
  */
+import { type GraphQLType, getNullableType, isListType } from 'graphql';
 import { hiddenMessage, TidelineError } from '../../common/errors.ts';
 import type { SharedReader } from '../../resolvers/shared-context.ts';
+import { isIterable } from '../../resolvers/typed/app-objects.ts';
 import { isPlainError } from '../../resolvers/typed/plain-errors.ts';
 import type { ResolverQuery } from '../../resolvers/typed/resolver-writer.ts';
 import { type readTools, settledValue } from '../../resolvers/typed/shared-tools.ts';
@@ -92,23 +94,37 @@ export class AppCall {
   }
 
   /** @throws {Paused} @throws {TidelineError} */
-  run(field: string, tools: Tools, resolve: (tools: object) => unknown): unknown {
+  run(field: string, type: GraphQLType, tools: Tools, resolve: (tools: object) => unknown): unknown {
     const outer = AppCall.#running;
     AppCall.#running = this;
     try {
-      const value = settledValue(resolve(this.#guarded(tools)), field);
+      const value = this.#listed(settledValue(resolve(this.#guarded(tools)), field), type, field);
       if (this.#interruption) throw this.#interruption;
       return value;
     } catch (error) {
       if (this.#interruption) throw this.#interruption;
-      if (error instanceof TidelineError) throw error;
-      if (isGraphQLError(error)) throw new AppError(error);
-      throw this.#api.manifest.showsErrors && isPlainError(error)
-        ? new AppError(error)
-        : failureOf(field, error, this.#reader);
+      throw this.#shown(error, field);
     } finally {
       AppCall.#running = outer;
     }
+  }
+
+  #shown(error: unknown, field: string): TidelineError {
+    if (error instanceof TidelineError) return error;
+    if (isGraphQLError(error)) return new AppError(error);
+    return this.#api.manifest.showsErrors && isPlainError(error)
+      ? new AppError(error)
+      : failureOf(field, error, this.#reader);
+  }
+
+  /** Any iterable is a list. A generator runs the app's code, so it is read within the call. */
+  #listed(value: unknown, type: GraphQLType, field: string): unknown {
+    const list = getNullableType(type);
+    if (!isListType(list) || !isIterable(value)) return value;
+    return Array.from(value, (item) => {
+      if (item instanceof Promise) throw needsServer(`the promise in ${field}`);
+      return item instanceof Error ? this.#shown(item, field) : this.#listed(item, list.ofType, field);
+    });
   }
 
   #guarded(tools: Tools): object {

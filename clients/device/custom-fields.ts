@@ -7,7 +7,9 @@ import {
   type GraphQLInputField,
   type GraphQLObjectType,
   getNamedType,
+  getNullableType,
   isInputObjectType,
+  isListType,
   isNonNullType,
   isObjectType,
 } from 'graphql';
@@ -16,7 +18,8 @@ import { withCounts } from '../../resolvers/counts.ts';
 import type { ManifestObject } from '../../resolvers/manifest.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { SharedContext } from '../../resolvers/shared-context.ts';
-import { adopted, adoptTypes, appMember, isAppObject } from '../../resolvers/typed/app-objects.ts';
+import { adopted, adoptTypes, appMember, isAppObject, memberOfResult } from '../../resolvers/typed/app-objects.ts';
+import { resolverIn } from '../../resolvers/typed/map-members.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { withInfo } from '../../resolvers/typed/resolver-info.ts';
@@ -75,12 +78,12 @@ function bindField(api: Api, type: GraphQLObjectType, field: Field, described: M
   if (described.is === 'custom') resolvers.set(field, orGuess(field, resolve));
   else if (resolve && described.is === 'node')
     resolvers.set(field, (typed: TypedDocument, ...rest) => resolve(resolverDocument(typed), ...rest));
-  else if (resolve && type.name === 'Query') resolvers.set(field, resolve);
+  else if (resolve && type.name === 'Query') resolvers.set(field, (_, ...rest) => resolve(undefined, ...rest));
 }
 
 export function pageResolver({ resolvers: ofPage }: Api, type: string, field: string): SharedResolver | undefined {
   const fields = ofPage?.[type];
-  return fields && Object.hasOwn(fields, field) ? Reflect.get(fields, field) : undefined;
+  return fields && Object.hasOwn(fields, field) ? resolverIn(Reflect.get(fields, field)) : undefined;
 }
 
 /**
@@ -94,8 +97,8 @@ export function foreignTypeIn(field: Field): NotSyncedError | undefined {
     const { isForeign, isOfPage } = type.extensions;
     if (isForeign)
       return new NotSyncedError(`the type ${type} needs the server: if it is a scalar, add it to resolvers`);
-    // The manifest has only the JSON of a parsed default.
-    if (isOfPage && 'defaultValue' in member && member.defaultValue != null)
+    // A stored manifest may have only the JSON of a parsed default.
+    if (isOfPage && 'defaultValue' in member && member.defaultValue != null && !member.extensions.isParsed)
       return needsServer(`the default of ${member.name}`);
     if (isInputObjectType(type)) for (const inner of Object.values(type.getFields())) members.add(inner);
   }
@@ -114,22 +117,28 @@ function resolverOf(
   const ofPage = [type, ...type.getInterfaces()]
     .map((owner) => pageResolver(api, owner.name, field.name))
     .find(Boolean);
-  const informed = ofPage && withInfo(ofPage, type.name, field.name);
+  const informed = ofPage && withInfo(ofPage, type.name, field.name, 'query');
   const own: SharedResolver | undefined = relation ? relationResolver(relation) : informed;
   if (property === undefined && own === undefined) return undefined;
   if (ofPage) appFields.add(field);
   const foreign = foreignTypeIn(field);
   const isRequired = isNonNullType(field.type);
+  const isList = isListType(getNullableType(field.type));
+  /** A call has its cost, so only a method, an error and a list get one. */
+  const shownProperty = (parent: unknown, key: string, run: (resolve: SharedResolver) => unknown) => {
+    const member = propertyOf(parent, key);
+    if (typeof member !== 'function') return member instanceof Error || isList ? run(() => member) : member;
+    return run(withInfo((_, ...rest) => member.call(parent, ...rest), type.name, key, 'query'));
+  };
   return (parent, args, context) => {
     if (foreign) throw foreign;
     noteUnnumbered(context.reader, parent);
     if (context.reader instanceof LocalReader) context.reader.reads.hasAppCode = true;
-    const value =
-      property === undefined
-        ? new AppCall(api, context.reader).run(name, toolsIn(context), (tools) =>
-            own?.(parent, withDoubles(args), tools),
-          )
-        : propertyOf(parent, property);
+    const run = (resolve: SharedResolver) =>
+      new AppCall(api, context.reader).run(name, field.type, toolsIn(context), (tools) =>
+        resolve(parent, withDoubles(args), tools),
+      );
+    const value = property === undefined ? own && run(own) : shownProperty(parent, property, run);
     if (value == null && isRequired) throw failureOf(name, 'a non-null field has no value', context.reader);
     return adopted(value, field.type, context);
   };
@@ -140,13 +149,10 @@ function toolsIn(context: SharedContext): ReturnType<typeof readTools> {
   return answer ? withCounts(readTools(context), answer) : readTools(context);
 }
 
-/** graphql-js would await, throw or call such a value. */
-const isUnsettled = (value: unknown) =>
-  value instanceof Promise || value instanceof Error || typeof value === 'function';
-
 function propertyOf(parent: unknown, name: string): unknown {
-  const value = typeof parent === 'object' && parent !== null ? Reflect.get(parent, name) : undefined;
-  if (isUnsettled(parent) || isUnsettled(value)) throw needsServer(`the field ${name}`);
+  const value = memberOfResult(parent, name);
+  // graphql-js would await these.
+  if (parent instanceof Promise || value instanceof Promise) throw needsServer(`the field ${name}`);
   return value;
 }
 
@@ -155,6 +161,8 @@ const orGuess =
   (parent, args, context, info) => {
     if (guessing.has(context)) {
       const guess = propertyOf(parent, name);
+      const isUnsettled = typeof parent !== 'object' || guess instanceof Error || typeof guess === 'function';
+      if (isUnsettled) throw needsServer(`the field ${name}`);
       if (guess !== undefined || resolve === undefined) return adopted(guess, type, context);
     }
     if (resolve === undefined) throw needsServer(`the field ${name}`);

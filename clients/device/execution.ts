@@ -87,8 +87,12 @@ export class Execution {
     this.#memory = memory;
   }
 
-  /** @throws {NotSyncedError} and other errors, if a value does not fit its type */
-  run(fields: Fields): FormattedExecutionResult {
+  /**
+   * @param above the path of the namespace that has the fields
+   * @throws {NotSyncedError} and other errors, if a value does not fit its type
+   */
+  run(fields: Fields, above: readonly string[] = []): FormattedExecutionResult {
+    this.path.push(...above);
     const data = this.object(fields, undefined);
     return this.errors.length === 0 ? { data } : { data, errors: this.errors };
   }
@@ -136,7 +140,7 @@ export class Execution {
   /** Undefined for a hole. */
   protected field(field: PlannedField, parent: unknown): unknown {
     try {
-      return this.#complete(field.shape, field.resolve(parent, field.args, this.#reader.context, field.info));
+      return this.#complete(field.shape, field.resolve(parent, field.args, this.#reader.context, field.info), field);
     } catch (error) {
       if (this.holes && error instanceof NotSyncedError) return this.missed(field, parent, error);
       if (!isRefusal(error) || this.#objects > syncLimits.resultObjects) throw error;
@@ -151,10 +155,15 @@ export class Execution {
     return undefined;
   }
 
-  #complete(shape: Shape | undefined, value: unknown): unknown {
+  #complete(shape: Shape | undefined, value: unknown, field: PlannedField): unknown {
     if (shape === undefined) throw this.#misfit('a document, or have a __typename that its union or interface allows');
     if (value == null && shape.isRequired) throw this.#misfit('a value, because its type is non-null');
     if (value == null) return null;
+    // An item of a list that an app has returned.
+    if (isRefusal(value)) {
+      this.errors.push(errorAt(value, field, [...this.path]));
+      return null;
+    }
     switch (shape.kind) {
       case 'leaf': {
         const json = shape.type.serialize(value);
@@ -162,13 +171,12 @@ export class Execution {
         return typeof json === 'object' || Object.is(json, -0) ? JSON.parse(JSON.stringify(json)) : json;
       }
       case 'list':
-        return this.#list(shape.item, value);
+        return this.#list(shape.item, value, field);
       case 'abstract': {
-        const name = shape.nameOf(value) ?? typedOf(value)?.definition.type ?? Object(value).__typename;
-        return this.#complete(shape.types.get(name), value);
+        const name = shape.nameOf(value, typedOf(value)?.definition.type);
+        return this.#complete(shape.types.get(name), value, field);
       }
       case 'object':
-        if (typeof value !== 'object') throw this.#misfit('an object');
         return this.object(shape.fields, value);
       case 'document': {
         const typed = typedOf(value);
@@ -193,12 +201,14 @@ export class Execution {
     return new TypeError(`${this.path.join('.')} must be ${expected}`);
   }
 
-  #list(shape: Shape, values: unknown): unknown[] | null {
+  #list(shape: Shape, values: unknown, field: PlannedField): unknown[] | null {
     if (!Array.isArray(values)) throw this.#misfit('a list');
+    const lacking = values.find((value) => value instanceof NotSyncedError);
+    if (lacking) throw lacking;
     const items: unknown[] = [];
     for (const value of values) {
       this.path.push(items.length);
-      const item = this.#complete(shape, value);
+      const item = this.#complete(shape, value, field);
       this.path.pop();
       if (item === null && shape.isRequired) return null;
       items.push(item);

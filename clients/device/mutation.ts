@@ -8,17 +8,17 @@ import { withDoubles } from '../../replica/values/long-number.ts';
 import { DeviceOperation, type NewId } from '../../resolvers/device-operation.ts';
 import type { SharedContext, SharedReader, SharedTransaction, SharedWriter } from '../../resolvers/shared-context.ts';
 import { adopted } from '../../resolvers/typed/app-objects.ts';
-import { writeTools } from '../../resolvers/typed/shared-tools.ts';
+import { type SharedResolver, writeTools } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppCall, ResolverFailedError, reportFailures } from './app-code.ts';
 import type { Payload } from './bindings.ts';
 import { guessing } from './custom-fields.ts';
-import { type CustomMutation, customMutation, type OptimisticFunctions } from './custom-mutations.ts';
+import { type OptimisticFunctions, type Step, stepsOf } from './custom-mutations.ts';
 import type { QueuedOperation, Trial } from './engine-types.ts';
 import { Execution, errorAt, isRefusal } from './execution.ts';
 import { keyOf } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
-import type { Plan, SelectedField } from './plan.ts';
+import type { Plan } from './plan.ts';
 import type { Ground } from './reader.ts';
 import { Reads } from './reads.ts';
 import { holeError, NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
@@ -31,11 +31,14 @@ import { LocalWriter } from './writer.ts';
 /** The writer of a device finds no seeded id taken. */
 const noOtherId: NewId = () => '';
 
+const isGuess = ({ work }: Step): boolean => work.kind === 'custom' && work.isGuess;
+
 export class MutationRun implements SharedTransaction {
   readonly #plan: Plan;
   readonly #api: Api;
-  /** By the root fields that the app's own code runs. */
-  readonly #custom = new Map<SelectedField, CustomMutation>();
+  readonly #steps: readonly Step[];
+  /** The values that the fields within each namespace get as their parent. */
+  readonly #parents = new Map<Step | undefined, unknown>([[undefined, undefined]]);
   readonly #writer: LocalWriter;
   readonly #numbers: RowNumbers;
   readonly #device: DeviceOperation;
@@ -53,10 +56,7 @@ export class MutationRun implements SharedTransaction {
   ) {
     this.#plan = plan;
     this.#api = ground.api;
-    for (const field of plan.fields) {
-      const custom = field.resolve ? undefined : customMutation(ground.api, optimistic, field.name);
-      if (custom) this.#custom.set(field, custom);
-    }
+    this.#steps = stepsOf(ground.api, optimistic, plan.fields);
     this.#numbers = new RowNumbers(ground.api.manifest, numbers);
     this.#writer = new LocalWriter(ground, writtenAt, this.#numbers);
     for (const [id, value] of Object.entries(files))
@@ -76,8 +76,8 @@ export class MutationRun implements SharedTransaction {
   }
 
   trial(): Trial {
-    const direct = this.#plan.fields.find((field) => !field.resolve && !this.#custom.has(field));
-    if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.name}`)) };
+    const direct = this.#steps.find(({ work }) => work.kind === 'server');
+    if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.field.name}`)) };
     const outcome = this.#outcome();
     const creates = this.#writer.created.map(keyOf);
     const { rows } = this.#writer.shownRows;
@@ -96,7 +96,7 @@ export class MutationRun implements SharedTransaction {
 
   replay(): Effect {
     try {
-      for (const field of this.#plan.fields) this.#write(field);
+      for (const step of this.#reached()) this.#write(step);
       this.#writer.commit();
       this.#writer.dropGuesses();
       return this.effect();
@@ -118,7 +118,7 @@ export class MutationRun implements SharedTransaction {
   touched(): { readonly writes: ByDocument<Slot>; readonly isWhole: boolean } {
     const { writes } = this.#writer;
     try {
-      for (const field of this.#plan.fields) this.#write(field);
+      for (const step of this.#reached()) this.#write(step);
     } catch {
       return { writes, isWhole: false };
     }
@@ -145,25 +145,33 @@ export class MutationRun implements SharedTransaction {
   }
 
   #isOpenEnded({ kind }: Trial): boolean {
-    const hasGuess = [...this.#custom.values()].some(({ isGuess }) => isGuess);
-    const isCutShort = kind === 'uncovered' && this.#custom.size > 0;
-    return hasGuess || isCutShort || this.#writer.mayCascade;
+    const isCutShort = kind === 'uncovered' && this.#steps.some(({ work }) => work.kind === 'custom');
+    return this.#steps.some(isGuess) || isCutShort || this.#writer.mayCascade;
+  }
+
+  /** As at the server, nothing runs within a namespace that has no value. */
+  *#reached(): Generator<Step> {
+    for (const step of this.#steps) if (this.#parents.has(step.outer)) yield step;
   }
 
   #outcome(): Trial {
     const data = {};
-    let running: SelectedField | undefined;
+    const holders = new Map<Step | undefined, object>();
+    let running: Step | undefined;
     const decided = (result: FormattedExecutionResult): Trial => {
-      const isExact = this.#plan.fields.some((field) => !this.#custom.get(field)?.isGuess);
+      const isExact = this.#steps.some((step) => !isGuess(step) && !step.isNamespace);
       const isUncovered = (this.#writer.dropGuesses() && isExact) || this.#holes.length > 0;
       const tellsHoles = this.#holes.length > 0 && !result.errors;
       return { kind: isUncovered ? 'uncovered' : 'answered', result, ...(tellsHoles && { holes: this.#holes }) };
     };
     try {
-      for (running of this.#plan.fields) {
-        const shown = this.#shown(running, this.#write(running));
+      for (running of this.#reached()) {
+        const value = this.#write(running);
+        if (this.#parents.has(running)) holders.set(running, {});
+        const within = holders.get(running);
+        const shown = within ? { data: { [running.field.key]: within } } : this.#shown(running, value);
         if (shown.errors) return decided({ data: null, errors: shown.errors });
-        Object.assign(data, shown.data);
+        Object.assign(holders.get(running.outer) ?? data, shown.data);
       }
       running = undefined;
       this.#writer.commit();
@@ -171,27 +179,29 @@ export class MutationRun implements SharedTransaction {
     } catch (error) {
       if (error instanceof ResolverFailedError) error.report();
       else if (!isRefusal(error)) return { kind: 'uncovered', result: notSynced(error) };
-      return decided({ data: null, errors: [running ? errorAt(error, running, [running.key]) : plainError(error)] });
+      return decided({
+        data: null,
+        errors: [running ? errorAt(error, running.field, running.path) : plainError(error)],
+      });
     }
   }
 
-  /** The result of one root field. What only the server can tell is null, and is noted as a hole. */
-  #shown(field: SelectedField, value: unknown): FormattedExecutionResult {
-    const custom = this.#custom.get(field);
-    const nothing = { data: { [field.key]: null } };
-    if (custom?.isGuess && value == null) return nothing;
-    if (custom?.isGuess) guessing.add(this.#writer.context);
+  /** The result of one step. What only the server can tell is null, and is noted as a hole. */
+  #shown(step: Step, value: unknown): FormattedExecutionResult {
+    const nothing = { data: { [step.field.key]: null } };
+    if (isGuess(step) && value == null) return nothing;
+    if (isGuess(step)) guessing.add(this.#writer.context);
     // The writes do not depend on what the selection reads.
     const { reads } = this.#writer;
     this.#writer.reads = new Reads();
     try {
       if (value instanceof NotSyncedError) throw value;
-      const result = this.#executed(field, value);
-      if (result.errors && custom?.isGuess) throw needsServer(`the result of ${field.name}`);
+      const result = this.#executed(step, value);
+      if (result.errors && isGuess(step)) throw needsServer(`the result of ${step.field.name}`);
       return result;
     } catch (error) {
       const { errors = [] } = notSynced(error);
-      this.#holes.push(...errors.map((one) => ({ ...one, path: [field.key] })));
+      this.#holes.push(...errors.map((one) => ({ ...one, path: step.path })));
       return nothing;
     } finally {
       guessing.delete(this.#writer.context);
@@ -199,33 +209,46 @@ export class MutationRun implements SharedTransaction {
     }
   }
 
-  #executed(field: SelectedField, value: unknown): FormattedExecutionResult {
+  #executed({ field, work, outer }: Step, value: unknown): FormattedExecutionResult {
+    const { context } = this.#writer;
     const execution = new Execution(this.#writer);
     execution.holes = [];
-    const resolve = () => (this.#custom.has(field) ? adopted(value, field.type, this.#writer.context) : value);
-    const result = execution.run([this.#plan.planned({ ...field, resolve })]);
+    const resolve = () => {
+      if (work.kind === 'property') return work.resolve(this.#parents.get(outer), field.args, context, field.info);
+      return work.kind === 'custom' ? adopted(value, field.type, context) : value;
+    };
+    const result = execution.run([this.#plan.planned({ ...field, resolve })], outer?.path);
     reportFailures(execution.holes);
     for (const { reason, path, isNonNull } of execution.holes) this.#holes.push(holeError(reason, path, isNonNull));
     return result;
   }
 
-  #write(field: SelectedField): unknown {
-    const { key, name, args, info, resolve } = field;
-    this.#device.enter(key);
-    this.#numbers.isCustom = resolve === undefined;
-    this.#writer.isOptimistic = this.#custom.get(field)?.isGuess ?? false;
-    if (resolve === undefined) return this.#writeCustom(field);
-    const written = resolve(undefined, args, this.#context, info);
-    return name === '__typename' ? written : ({ written, clientMutationId: args.clientMutationId } satisfies Payload);
+  #write(step: Step): unknown {
+    const { field, work, path } = step;
+    this.#device.enter(path.join('.'));
+    this.#numbers.isCustom = work.kind !== 'generated';
+    this.#writer.isOptimistic = isGuess(step);
+    if (work.kind === 'generated') {
+      const written = work.resolve(undefined, field.args, this.#context, field.info);
+      return { written, clientMutationId: field.args.clientMutationId } satisfies Payload;
+    }
+    const value = work.kind === 'custom' ? this.#writeCustom(step, work.resolve) : undefined;
+    if (step.isNamespace && value != null && !(value instanceof NotSyncedError)) this.#parents.set(step, value);
+    return value;
   }
 
   /** Has no effect, and returns a NotSyncedError, if the resolver needs what the device lacks. */
-  #writeCustom(field: SelectedField): unknown {
+  #writeCustom({ field, type, outer }: Step, own: SharedResolver): unknown {
     const writer = this.#writer;
-    this.#effects.enter(field.key, writer.isOptimistic);
-    const resolve = (tools: object) => this.#custom.get(field)?.resolve(undefined, withDoubles(field.args), tools);
+    this.#effects.enter(this.#device.responseKey, writer.isOptimistic);
+    const resolve = (tools: object) => own(this.#parents.get(outer), withDoubles(field.args), tools);
     const run = this.#device.seeding((_: SharedWriter, newId) =>
-      new AppCall(this.#api, writer).run(`Mutation.${field.name}`, writeTools(this.#context, writer, newId), resolve),
+      new AppCall(this.#api, writer).run(
+        `${type}.${field.name}`,
+        field.type,
+        writeTools(this.#context, writer, newId),
+        resolve,
+      ),
     );
     try {
       return writer.atomically(() => run(writer, noOtherId));

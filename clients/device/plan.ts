@@ -10,6 +10,7 @@ import {
   type GraphQLSchema,
   GraphQLString,
   getArgumentValues,
+  getNamedType,
   getOperationAST,
   getVariableValues,
   isAbstractType,
@@ -28,7 +29,7 @@ import { entryOf } from './keyed.ts';
 import { NotSyncedError, needsServer, plainError } from './results.ts';
 import { obstacleToSearch } from './searches.ts';
 import { nodesIn } from './syntax-nodes.ts';
-import { typeNameByPage } from './type-names.ts';
+import { typeNameOf } from './type-names.ts';
 
 export interface SelectedField {
   /** Whether the server's schema forbids null. For a field that is left to the server, `type` does not tell. */
@@ -39,6 +40,8 @@ export interface SelectedField {
   readonly args: Variables;
   readonly info: Info;
   readonly resolve: Resolver | undefined;
+  /** If the field leads to a namespace of mutations: the fields that are selected there. */
+  readonly inner?: readonly SelectedField[] | undefined;
 }
 
 export interface PlannedField extends SelectedField {
@@ -49,7 +52,11 @@ export interface PlannedField extends SelectedField {
 export type Shape = { readonly isRequired: boolean } & (
   | { readonly kind: 'leaf'; readonly type: GraphQLLeafType }
   | { readonly kind: 'list'; readonly item: Shape }
-  | { readonly kind: 'abstract'; readonly types: ReadonlyMap<unknown, Shape>; nameOf(value: unknown): unknown }
+  | {
+      readonly kind: 'abstract';
+      readonly types: ReadonlyMap<unknown, Shape>;
+      nameOf(value: unknown, own?: string): unknown;
+    }
   | { readonly kind: 'object' | 'document'; readonly name: string; readonly fields: readonly PlannedField[] }
 );
 
@@ -173,7 +180,7 @@ export class Plan {
         kind: 'abstract',
         isRequired,
         types: new Map(types),
-        nameOf: (value) => typeNameByPage(type, possible, value),
+        nameOf: (value, own) => typeNameOf(type, possible, value, own),
       };
     }
     const fields = this.#selected(
@@ -213,12 +220,22 @@ export class Plan {
       const info = { fieldNodes, fragments, variableValues };
       const isNonNull = forbidsNull(type, name);
       try {
-        return { key, name, info, isNonNull, ...this.#bound(type, node) };
+        const bound = this.#bound(type, node);
+        return { key, name, info, isNonNull, ...bound, inner: this.#inNamespace(bound.type, fieldNodes) };
       } catch (error) {
-        if (type.name === 'Mutation') throw error;
+        if (type.name === 'Mutation' || type.extensions.isNamespace) throw error;
         return this.#leftToServer({ key, name, info, isNonNull }, error);
       }
     });
+  }
+
+  #inNamespace(type: GraphQLOutputType, nodes: readonly FieldNode[]): readonly SelectedField[] | undefined {
+    const named = getNamedType(type);
+    if (!named.extensions.isNamespace) return undefined;
+    return this.#selected(
+      assertObjectType(named),
+      nodes.map(({ selectionSet }) => selectionSet),
+    );
   }
 
   #bound(type: GraphQLObjectType, node: FieldNode): Pick<SelectedField, 'type' | 'args' | 'resolve'> {

@@ -5,6 +5,7 @@ import {
   assertNullableType,
   assertObjectType,
   assertOutputType,
+  GraphQLDirective,
   GraphQLEnumType,
   GraphQLInputObjectType,
   GraphQLInterfaceType,
@@ -16,7 +17,10 @@ import {
   GraphQLSchema,
   type GraphQLType,
   GraphQLUnionType,
+  parseValue,
+  specifiedDirectives,
   specifiedScalarTypes,
+  valueFromAST,
 } from 'graphql';
 import {
   type Manifest,
@@ -26,7 +30,8 @@ import {
   serverOnlyType,
 } from '../../resolvers/manifest.ts';
 import { scalars } from '../../resolvers/scalars.ts';
-import { isScalar } from './page-scalars.ts';
+import { isScalar } from '../../resolvers/typed/map-members.ts';
+import { scalarFunctions } from '../../resolvers/typed/scalar-functions.ts';
 import { needsServer } from './results.ts';
 import { hasTextIndex } from './searches.ts';
 
@@ -48,8 +53,18 @@ export type PageResolvers = Readonly<Record<string, object | undefined>>;
 
 function customScalar(name: string, given: unknown): GraphQLScalarType {
   if (!isScalar(given)) return new GraphQLScalarType({ name, extensions: { isForeign: true } });
-  const { serialize, parseValue, parseLiteral } = given;
-  return new GraphQLScalarType({ name, serialize, parseValue, parseLiteral, extensions: { isOfPage: true } });
+  return new GraphQLScalarType({ name, ...scalarFunctions(given), extensions: { isOfPage: true } });
+}
+
+/** The page's map stands in for the values that the manifest cannot hold. */
+function enumType(name: string, { values, isForeign }: Extract<ManifestType, { values: unknown }>, ofPage?: object) {
+  const own = isForeign && ofPage;
+  const described = (value: unknown, key: string) => ({ value: own && key in own ? Reflect.get(own, key) : value });
+  return new GraphQLEnumType({
+    name,
+    values: mapMembers(values, described),
+    extensions: { isForeign: isForeign && !own },
+  });
 }
 
 /** Whether the device gives a type the field `_pending`. A manifest names only an app's own field of that name. */
@@ -70,8 +85,14 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
   }
 
   function inputOf(input: ManifestInput) {
-    const [type, defaultValue] = typeof input === 'string' ? [input] : input;
-    return { type: assertInputType(typeOf(type)), defaultValue };
+    const [spelt, given, literal] = typeof input === 'string' ? [input] : input;
+    const type = assertInputType(typeOf(spelt));
+    const parsed = literal === undefined ? undefined : valueFromAST(parseValue(literal), type);
+    return {
+      type,
+      defaultValue: parsed === undefined ? given : parsed,
+      extensions: { isParsed: parsed !== undefined },
+    };
   }
 
   function outputOf(output: ManifestOutput) {
@@ -94,12 +115,7 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     }
     if ('isPlain' in type) return new GraphQLScalarType({ name });
     if ('scalar' in type) return scalarType(name, type.scalar);
-    if ('values' in type)
-      return new GraphQLEnumType({
-        name,
-        values: mapMembers(type.values, (value) => ({ value })),
-        extensions: { isForeign: type.isForeign },
-      });
+    if ('values' in type) return enumType(name, type, resolvers?.[name]);
     if ('members' in type) return new GraphQLUnionType({ name, extensions, types: () => type.members.map(objectType) });
     if ('inputs' in type)
       return new GraphQLInputObjectType({
@@ -119,12 +135,16 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     const isNode = type.is === 'node' ? !type.lacksNode : type.is === 'attachment';
     const implied = isNode ? [manifest.names.Node] : [];
     const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));
-    const extensions = { is: type.is, nonNull: type.nonNull, ofPage: resolvers?.[name] };
+    const extensions = { is: type.is, nonNull: type.nonNull, isNamespace: type.isNamespace, ofPage: resolvers?.[name] };
     return new GraphQLObjectType({ name, fields, interfaces, extensions });
   }
 
   for (const [name, type] of Object.entries(manifest.types)) types.set(name, namedType(name, type));
+  const directives = Object.entries(manifest.directives ?? {}).map(
+    ([name, one]) => new GraphQLDirective({ ...one, name, args: mapMembers(one.args, inputOf) }),
+  );
   return new GraphQLSchema({
+    directives: [...specifiedDirectives, ...directives],
     query: objectType('Query'),
     mutation: objectType('Mutation'),
     subscription: objectType('Subscription'),

@@ -34,6 +34,10 @@ export const isAppObject = (value: unknown): value is object =>
 export const isIterable = (value: unknown): value is Iterable<unknown> =>
   typeof value === 'object' && value !== null && Symbol.iterator in value;
 
+/** As in graphql-js, a text or a number has no members. */
+export const memberOfResult = (parent: unknown, name: string): unknown =>
+  Object(parent) === parent ? Reflect.get(Object(parent), name) : undefined;
+
 const isAttachment = ({ extensions }: GraphQLNamedType) => extensions.is === 'attachment';
 
 /**

@@ -20,9 +20,11 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     throw new TypeError(`shared got ${typeof resolver}: pass a function, such as resolvers.Query.me`);
   const resolve: GraphQLFieldResolver<unknown, Context> = (source, args, context, info) => {
     const { parentType, fieldName, schema } = info;
-    const isMutation = parentType === schema.getMutationType();
-    const parent = isMutation || parentType === schema.getQueryType() ? undefined : source;
-    const informed = withInfo(resolver, isMutation ? 'Mutation' : parentType.name, fieldName);
+    const isRoot = parentType === schema.getMutationType();
+    const isMutation = isRoot || parentType.extensions.isNamespace === true;
+    const parent = isRoot || parentType === schema.getQueryType() ? undefined : source;
+    const type = isRoot ? 'Mutation' : parentType.name;
+    const informed = withInfo(resolver, type, fieldName, isMutation ? 'mutation' : 'query');
     const run = (tools: object) => settledValue(informed(parent, args, tools), `${parentType.name}.${fieldName}`);
     if (!isMutation) return run(reportingTools(context, parent));
     if (context.device) effectCheckOf(context.device)?.noteShared(context.device.responseKey);

@@ -2,16 +2,21 @@
 import {
   assertInputType,
   type GraphQLAbstractType,
+  type GraphQLArgument,
   GraphQLDirective,
+  type GraphQLInputField,
   GraphQLSchema,
   type GraphQLTypeResolver,
   isAbstractType,
+  isInputObjectType,
+  isInterfaceType,
   isObjectType,
   parseType,
   typeFromAST,
 } from 'graphql';
 import type { Context } from '../../resolvers/context.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
+import { chosenType } from '../../resolvers/typed/type-choice.ts';
 import { isTypedDocument } from '../extension.ts';
 import { mapValues } from '../narrowed-schema.ts';
 import { isBorrowed } from '../own-schema.ts';
@@ -20,6 +25,7 @@ import type { FieldScope } from './field-resolvers.ts';
 export function completed(schema: GraphQLSchema, scope: FieldScope): GraphQLSchema {
   const { sdl } = scope;
   describeStoredTypes(schema, scope);
+  keepDefaults(schema);
   for (const declared of Object.values(sdl.getTypeMap()).filter(isAbstractType)) {
     const type = schema.getType(declared.name);
     if (!isAbstractType(type)) continue;
@@ -51,6 +57,22 @@ function describeStoredTypes(schema: GraphQLSchema, { sdl, definitions }: FieldS
   }
 }
 
+/** graphql-js 17 can show a default as it is written. From a value, it finds no literal for a scalar's object. */
+function keepDefaults(schema: GraphQLSchema): void {
+  const members = Object.values(schema.getTypeMap()).flatMap(
+    (type): readonly (GraphQLArgument | GraphQLInputField)[] => {
+      if (isInputObjectType(type)) return Object.values(type.getFields());
+      return isObjectType(type) || isInterfaceType(type)
+        ? Object.values(type.getFields()).flatMap(({ args }) => args)
+        : [];
+    },
+  );
+  for (const member of members) {
+    const literal = member.astNode?.defaultValue;
+    if (literal && 'default' in member) Object.assign(member, { default: { literal }, defaultValue: undefined });
+  }
+}
+
 function directiveIn(schema: GraphQLSchema, directive: GraphQLDirective): GraphQLDirective {
   const config = directive.toConfig();
   const args = mapValues(config.args, (one) => ({ ...one, type: assertInputType(sameIn(schema, one.type)) }));
@@ -63,15 +85,18 @@ type TypeResolver = GraphQLTypeResolver<unknown, Context>;
 function typeResolver(type: GraphQLAbstractType, scope: FieldScope, generated?: TypeResolver | null): TypeResolver {
   const { sdl, maps, contextOf } = scope;
   const resolveType = maps.typeTest(type, '__resolveType');
-  const tests = sdl.getPossibleTypes(type).map((one) => ({ name: one.name, test: maps.typeTest(one, '__isTypeOf') }));
+  const possible = sdl.getPossibleTypes(type);
+  const tests = possible.map((one) => maps.typeTest(one, '__isTypeOf'));
   return (value, context, info, abstract) => {
     const document = isTypedDocument(value, context) ? value : undefined;
     const given = [document ? resolverDocument(document) : value, contextOf(context), info];
-    const orOther = (name: unknown): ReturnType<TypeResolver> => {
+    const choose = (verdicts: readonly unknown[]) =>
+      chosenType(possible, verdicts, document?.definition.type) ?? generated?.(value, context, info, abstract);
+    const orOther = (resolved: unknown): ReturnType<TypeResolver> => {
+      const name: unknown = typeof resolved === 'string' ? resolved : Object(value).__typename;
       if (typeof name === 'string') return name;
-      const tested = tests.find(({ test }) => test?.(...given) === true);
-      const known = tested?.name ?? document?.definition.type ?? Object(value).__typename;
-      return known ?? generated?.(value, context, info, abstract);
+      const verdicts = tests.map((test) => test?.(...given));
+      return verdicts.some((one) => one instanceof Promise) ? Promise.all(verdicts).then(choose) : choose(verdicts);
     };
     const name = resolveType?.(...given);
     return name instanceof Promise ? name.then(orOther) : orOther(name);

@@ -153,14 +153,15 @@ export class PothosTypes {
 
   #addObject(type: GraphQLObjectType): void {
     const builder = this.#open;
-    const { sdl } = this.#scope;
+    const { sdl, maps } = this.#scope;
     const isStored = this.#isStored(type);
     const fields = this.#fieldsOf(type, isStored ? fixedFields : []);
     const interfaces = this.#interfacesOf(type);
+    const extensions = { isNamespace: maps.namespaces.has(type) };
     if (type === sdl.getQueryType()) builder.queryFields(fields);
     else if (type === sdl.getMutationType()) builder.mutationFields(fields);
     else if (type === sdl.getSubscriptionType()) builder.subscriptionFields(fields);
-    else if (!isStored) builder.objectType(type.name, { ...described(type), interfaces, fields });
+    else if (!isStored) builder.objectType(type.name, { ...described(type), interfaces, fields, extensions });
     else {
       builder.objectFields(type.name, fields);
       for (const one of interfaces) addInterface(builder, type.name, one);

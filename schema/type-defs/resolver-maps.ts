@@ -10,9 +10,12 @@ import {
   isObjectType,
 } from 'graphql';
 import { suggestion } from '../../definitions/check-conditions.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import type { OwnSchema, ResolverMap } from '../../definitions/own-schema.ts';
+import { resolverIn } from '../../resolvers/typed/map-members.ts';
 import type { SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import { isBorrowed, ownFieldsOf, usualRootNames } from '../own-schema.ts';
+import { namespacesOf } from './namespaces.ts';
 
 export type ServerResolver = (parent: unknown, args: object, context: object, info: GraphQLResolveInfo) => unknown;
 
@@ -33,17 +36,17 @@ function functionIn(owner: unknown, name: string): (ServerResolver & SharedResol
   return isResolver(member) ? member : undefined;
 }
 
-const resolverIn = (given: unknown) => (isResolver(given) ? given : functionIn(given, 'resolve'));
-
 export class ResolverMaps {
+  readonly namespaces: ReadonlySet<GraphQLNamedType>;
   readonly #own: OwnSchema;
   readonly #sdl: GraphQLSchema;
   readonly #rootNames: ReadonlyMap<string, string>;
 
-  constructor(own: OwnSchema, sdl: GraphQLSchema) {
+  constructor(own: OwnSchema, sdl: GraphQLSchema, definitions: Definitions) {
     this.#own = own;
     this.#sdl = sdl;
     this.#rootNames = usualRootNames(sdl);
+    this.namespaces = namespacesOf(sdl, definitions, (type, field) => this.of(type, field) !== undefined);
   }
 
   /** `Query` for the SDL's root type of queries, whatever that is called. */
@@ -66,15 +69,16 @@ export class ResolverMaps {
     for (const owner of [type, ...type.getInterfaces()]) {
       const resolve = resolverIn(this.#member(serverResolvers, owner, field));
       if (resolve) return { kind: 'server', resolve };
-      const shared = this.#member(resolvers, owner, field);
-      if (isResolver(shared)) return { kind: 'shared', resolve: shared };
+      const shared = resolverIn(this.#member(resolvers, owner, field));
+      if (shared) return { kind: 'shared', resolve: shared };
     }
     return undefined;
   }
 
-  /** Options such as `cost` or `maySkip`. They stand in `serverResolvers`, also for a shared resolver. */
+  /** Options such as `cost` or `maySkip`. They may stand in `serverResolvers`, also for a shared resolver. */
   extensionsOf(type: GraphQLObjectType, field: string): object {
-    return Object(memberOf(this.#member(this.#own.serverResolvers, type, field), 'extensions'));
+    const inMap = (map: ResolverMap) => Object(memberOf(this.#member(map, type, field), 'extensions'));
+    return { ...inMap(this.#own.resolvers), ...inMap(this.#own.serverResolvers) };
   }
 
   /** The function `__resolveType` or `__isTypeOf` of a type. */
@@ -118,6 +122,8 @@ export class ResolverMaps {
     const known = [...fields, isAbstractType(type) ? '__resolveType' : '__isTypeOf'];
     return Object.entries(members).flatMap(([field, given]) => {
       if (given === undefined || (mayHaveMore && !known.includes(field))) return [];
+      if (field === '__resolveReference')
+        return `${place}.${field}: the option federation finds the documents of collections by itself: remove it`;
       const problem = known.includes(field)
         ? this.#problemOf(mapName, type, field, given)
         : `typeDefs has no such field: ${isBorrowed(type) ? `add it with extend type ${typeName}` : suggestion(field, known)}`;
@@ -132,11 +138,12 @@ export class ResolverMaps {
       return resolverIn(given) || memberOf(given, 'extensions')
         ? undefined
         : 'pass a function, or { resolve, extensions }';
-    if (!isResolver(given)) return 'pass a function';
-    if (given.constructor.name === 'AsyncFunction')
+    const resolve = resolverIn(given);
+    if (resolve === undefined) return 'pass a function';
+    if (resolve.constructor.name === 'AsyncFunction')
       return 'a shared resolver is synchronous, as its tools are: remove async, or move it to serverResolvers';
     const isTwice = resolverIn(this.#member(this.#own.serverResolvers, type, field)) !== undefined;
-    if (!isTwice || type === this.#sdl.getMutationType()) return undefined;
+    if (!isTwice || type === this.#sdl.getMutationType() || this.namespaces.has(type)) return undefined;
     return 'serverResolvers has it too, which only a mutation may: remove one of them';
   }
 }

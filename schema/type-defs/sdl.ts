@@ -20,6 +20,7 @@ import { DefinitionError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { describeFailure } from '../../definitions/error-place.ts';
 import type { OwnSchema, TypeDocument } from '../../definitions/own-schema.ts';
+import { scalarFunctions } from '../../resolvers/typed/scalar-functions.ts';
 
 /** Such as `typeDefs, line 12`. The line is counted within the SDL, and a list's item has its index. */
 export function placeOf(node: ASTNode | null | undefined): string {
@@ -82,10 +83,14 @@ export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema, bor
   try {
     const bare = makeExecutableSchema({ typeDefs: [...documents] });
     // Default values depend on the functions of scalars, and on the values that stand for an enum's names.
-    const leaves = Object.entries({ ...own.resolvers, ...own.serverResolvers, ...borrowed }).filter(([name, given]) => {
-      const type = bare.getType(name);
-      return given !== undefined && (isScalarType(type) || isEnumType(type));
-    });
+    const leaves = Object.entries({ ...own.resolvers, ...own.serverResolvers, ...borrowed }).flatMap(
+      ([name, given]) => {
+        const type = bare.getType(name);
+        if (given === undefined) return [];
+        if (isScalarType(type)) return [[name, scalarOf(given)]];
+        return isEnumType(type) ? [[name, given]] : [];
+      },
+    );
     if (leaves.length === 0) return bare;
     // The library checks the members of each scalar and enum itself.
     const resolvers = Object.fromEntries(leaves) as IResolvers;
@@ -95,6 +100,12 @@ export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema, bor
     const located = [...new Set(lines)].map((line) => `${placeOf(unknownNodeOf(line, documents))}: ${line}`);
     throw new DefinitionError(located.join('\n'), { cause });
   }
+}
+
+/** The library would also copy the scalar's name, and rename the type. */
+function scalarOf(given: object): object {
+  const { description, specifiedByURL } = Object(given);
+  return { ...scalarFunctions(given), ...(description && { description }), ...(specifiedByURL && { specifiedByURL }) };
 }
 
 /** graphql-js reports the faults of an SDL without their places, so this finds the name that a message quotes. */

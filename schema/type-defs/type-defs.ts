@@ -26,6 +26,7 @@ import { PothosTypes } from './pothos-types.ts';
 import { ResolverMaps } from './resolver-maps.ts';
 import { documentsOf, placeOf, schemaOf } from './sdl.ts';
 import { serverContexts } from './server-context.ts';
+import { withoutSubgraphDirectives } from './subgraph-directives.ts';
 
 /** @throws {DefinitionError} lists all faults, one per line, each with its place */
 export function readTypeDefs(
@@ -34,14 +35,16 @@ export function readTypeDefs(
   issueToken: IssueToken,
   generated: GeneratedSchema,
 ): DeclaredTypes {
-  const documents = withMerges(documentsOf(own, definitions));
+  const subgraph = withoutSubgraphDirectives(documentsOf(own, definitions), definitions);
+  const documents = withMerges(subgraph.documents);
   const borrowing = borrow(documents, own, definitions, generated);
   const sdl = schemaOf(borrowing.documents, own, borrowing.leaves);
   borrowing.mark(sdl);
+  sdl.extensions = { entityKeys: subgraph.keys };
   const undecided = undecidedApi(documents, sdl, definitions);
   const misfits = faultsOf(sdl, definitions);
   if (misfits.length > 0) refuse([...misfits, ...undecided]);
-  const maps = new ResolverMaps(own, sdl);
+  const maps = new ResolverMaps(own, sdl, definitions);
   const faults = [...maps.faults(definitions.extend !== undefined)];
   const scope: FieldScope = { sdl, definitions, maps, contextOf: serverContexts(issueToken), faults };
   const types = Object.values(sdl.getTypeMap()).filter((type) => !isIntrospectionType(type));

@@ -137,7 +137,8 @@ class Estimator {
     const field = isObjectType(type) || isInterfaceType(type) ? type.getFields()[name.value] : undefined;
     if (field === undefined) return none;
     const size = this.#sizeIn(argumentNodes);
-    const own = declaredCost(field) + (type === this.#schema.getMutationType() ? writeCost * (size ?? 1) : 0);
+    const isMutation = type === this.#schema.getMutationType() || field.extensions.isMutation === true;
+    const own = declaredCost(field) + (isMutation ? writeCost * (size ?? 1) : 0);
     if (selectionSet === undefined) return { once: own, perItem: 0 };
     const below = this.#objectsIn(selectionSet, getNamedType(field.type));
     if (!isListType(getNullableType(field.type)))

@@ -1,7 +1,8 @@
 /** Checks the option `resolvers`. `createClient` does so at once, before the engine's code has loaded. */
+
+import { isScalar, resolverIn } from '../../../resolvers/typed/map-members.ts';
 import { badInput } from '../../connection/request-error.ts';
 import type { OptimisticFunctions } from '../../device/engine.ts';
-import { isScalar } from '../../device/page-scalars.ts';
 import type { PageResolvers } from '../../device/schema.ts';
 
 export interface ResolverOptions {
@@ -14,9 +15,9 @@ function entriesOf(value: unknown, name: string): [string, unknown][] {
   throw badInput(`${name}: pass an object, as in { Query: { me: (parent, args, tools) => … } }`);
 }
 
-/** A resolver map may give an enum the values that stand for its names. The server tells them to the device. */
+/** A resolver map may give an enum the values that stand for its names. */
 const isEnum = (type: string, entries: readonly [string, unknown][]): boolean =>
-  !['Query', 'Mutation'].includes(type) && entries.every(([, value]) => ['string', 'number'].includes(typeof value));
+  !['Query', 'Mutation'].includes(type) && !entries.some(([, value]) => resolverIn(value));
 
 export type ResolvedField = readonly [type: string, field: string];
 
@@ -25,7 +26,7 @@ function fieldsOf(type: string, given: unknown): readonly ResolvedField[] {
   const entries = entriesOf(given, `resolvers.${type}`);
   if (isScalar(given) || type === 'Subscription' || isEnum(type, entries)) return [];
   for (const [field, resolver] of entries)
-    if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
+    if (!resolverIn(resolver)) throw badInput(`resolvers.${type}.${field}: pass a function`);
   return entries.filter(([field]) => !field.startsWith('__')).map(([field]) => [type, field]);
 }
 

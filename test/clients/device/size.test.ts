@@ -9,7 +9,7 @@ const mostGzippedBytes = { vite: 35_000, esbuild: 35_500, whole: 278_000 };
 const laterCode = [
   /node_modules\/(graphql|graphql-ws|@noble)\//,
   /^clients\/client\/(auto-sync\/(?!options)|mutations|queue|seen|values|watches)/,
-  /^clients\/(device\/(?!page-scalars)|sync\/|connection\/socket|outbox\/outbox\.ts)/,
+  /^clients\/(device\/|sync\/|connection\/socket|outbox\/outbox\.ts)/,
   /^replica\/(crdt|query)\//,
 ];
 

@@ -171,6 +171,17 @@ it.each(['', 'directive @merges on FIELD_DEFINITION'])('@merges sets the extensi
   expect(printSchema(appSchema(schema)).includes('@merges')).toBe(declaration !== '');
 });
 
+it('@merges holds for the fields of a namespace', async () => {
+  const sdl = 'extend type Mutation { bookings: Ops @merges } type Ops { cancel(id: ID!): Booking }';
+
+  const { schema } = await load({
+    typeDefs: sdl,
+    resolvers: { Mutation: { bookings: () => ({}) }, Ops: cancel.Mutation },
+  });
+
+  expect(schema.getType('Ops').getFields().cancel.extensions.merges).toBe(true);
+});
+
 it('can name each generated type, and a root type', async () => {
   const { schema: generated } = await load({});
   const types = Object.values(generated.getTypeMap()).filter(({ name }) => !/^__|^File$/.test(name));
