@@ -119,11 +119,11 @@ export const scalars = {
   },
   Date: {
     ...readBy(dayFrom, () => 'must be a string such as "2026-02-28"'),
-    serialize: (text: unknown) => text,
+    serialize: (day: unknown) => (day instanceof Date ? day.toISOString().slice(0, 10) : day),
   },
   Decimal: {
     ...readBy(decimalFrom, () => 'must be a decimal number, such as "12.50"'),
-    serialize: (text: unknown) => text,
+    serialize: (decimal: unknown) => (typeof decimal === 'number' ? (decimalFrom(String(decimal)) ?? null) : decimal),
   },
   Int64: {
     ...integerAs(($int64) => ({ $int64 })),

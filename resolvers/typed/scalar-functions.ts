@@ -1,19 +1,34 @@
 /** Makes the functions of a scalar of an app's resolver map. The server and the device both use this file. */
 import type { GraphQLScalarTypeConfig } from 'graphql';
+import { asError } from '../../common/as-error.ts';
+import { refusal } from '../scalars.ts';
 import { type Conversion, functionOf, inputNames, literalNames, outputNames } from './map-members.ts';
 
 const asItIs: Conversion = (value) => value;
 
 /** The functions under the names of both versions of graphql-js. Only 17 puts variables into a literal beforehand. */
 export function scalarFunctions(given: unknown): Omit<GraphQLScalarTypeConfig<unknown, unknown>, 'name'> {
-  const parseValue = functionOf(given, inputNames) ?? asItIs;
-  const parseLiteral = functionOf(given, literalNames);
-  const coerceInputLiteral = functionOf(given, ['coerceInputLiteral']);
+  const parseValue = parserOf(given, inputNames) ?? asItIs;
+  const parseLiteral = parserOf(given, literalNames);
+  const coerceInputLiteral = parserOf(given, ['coerceInputLiteral']);
   return {
     serialize: takingTimes(functionOf(given, outputNames) ?? asItIs),
     parseValue,
     ...(parseLiteral && { parseLiteral }),
     ...(coerceInputLiteral && { coerceInputLiteral, coerceInputValue: parseValue }),
+  };
+}
+
+/** A scalar refuses a client's value by any error. The server would take a plain one for its own fault, and hide it. */
+function parserOf(given: unknown, names: readonly string[]): Conversion | undefined {
+  const parse = functionOf(given, names);
+  if (parse === undefined) return undefined;
+  return (...values) => {
+    try {
+      return parse(...values);
+    } catch (error) {
+      throw Object(error)[Symbol.toStringTag] === 'GraphQLError' ? error : refusal(asError(error).message);
+    }
   };
 }
 

@@ -91,3 +91,14 @@ it('an offline device answers as graphql-js does, and the server then has its ro
   await phone.goOnline();
   expect((await site.user('bob').execute(all)).data).toEqual(data);
 });
+
+it("both blame the caller for a value at which a scalar's function throws", async () => {
+  await using site = await openSite();
+  const phone = await site.user('ann').device({ sync: [{ collection: 'tasks' }], resolvers });
+  await phone.goOffline();
+
+  for (const caller of [site.user('ann'), phone])
+    expect((await caller.execute('query ($value: Big) { big(value: $value) }', { value: 'x' })).errors).toMatchObject([
+      { message: expect.stringContaining('Cannot convert x'), extensions: { code: 'BAD_USER_INPUT', retry: 'never' } },
+    ]);
+});

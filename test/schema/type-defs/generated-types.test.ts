@@ -39,6 +39,8 @@ const typeDefs = `
     fallbackOf(id: ID!): BookingFallback
     planOf(id: ID!): Attachment
     echo(at: DateTime = "2026-03-01T12:00:00+02:00", price: Decimal, count: Int64, state: State = OPEN): JSON
+    today: Date
+    total: Decimal
     hits: [Hit!]!
     named: [Named!]!
     things: [Node!]!
@@ -59,6 +61,8 @@ const resolvers = {
     fallbackOf: (_, { id }, { get }) => get('bookings', id)?.fallback,
     planOf: (_, { id }, { get }) => get('bookings', id)?.plan,
     echo: (_, args) => args,
+    today: () => new Date(0),
+    total: () => 12.5,
     hits: (_, __, { get }) => [
       get('bookings', 'a'),
       get('rooms', 'red'),
@@ -74,6 +78,7 @@ const resolvers = {
 };
 
 const answers = [
+  ['{ today total }', { today: '1970-01-01', total: '12.5' }],
   [
     '{ list { _id isCheap room { name } } }',
     { list: ['b', 'a'].map((_id) => ({ _id, isCheap: _id === 'a', room: null })) },
