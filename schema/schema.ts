@@ -19,7 +19,7 @@ import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
 import { orderNamespaces } from './mutation-fields.ts';
-import { watchWrites } from './mutation-writes.ts';
+import { recordFootprints } from './mutation-footprints.ts';
 import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
 import type { DeclaredTypes } from './own-schema.ts';
@@ -75,7 +75,7 @@ export function buildSchema(
   const isExtended = declared !== undefined || definitions.extend !== undefined;
   const schema = isExtended ? withExtension(definitions, issueToken, declared) : withoutExtension(definitions);
   schema.description = description;
-  watchWrites(schema);
+  recordFootprints(schema);
   nameMutations(schema, definitions);
   addClientMutationIds(schema);
   addPendingFields(schema, definitions);

@@ -7,9 +7,9 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { loadSchema } from '../../schema/load-schema.ts';
-import { bypassesInTexts } from '../../server/inspection/bypass-findings.ts';
 import { diagnose, judgeReplica } from '../../server/inspection/diagnosis.ts';
 import { advice, counted, fault } from '../../server/inspection/findings.ts';
+import { mutationFindingsInTexts } from '../../server/inspection/mutation-findings.ts';
 import { loadApp } from '../../server/process/app.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
 import { messageOf, Server } from '../client/server.ts';
@@ -50,7 +50,7 @@ async function diagnoseSchema(definitions: Definitions): Promise<readonly Findin
   const warnings: Finding[] = [];
   try {
     const schema = await loadSchema(definitions, (warning) => warnings.push(advice(warning)));
-    return [...warnings, ...bypassesInTexts(schema, definitions)];
+    return [...warnings, ...mutationFindingsInTexts(schema, definitions)];
   } catch (error) {
     if (error instanceof DefinitionError) return [fault(`The server would not start: ${error.message}`)];
     throw error;

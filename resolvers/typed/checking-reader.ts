@@ -17,12 +17,18 @@ import { asEmptyBatches, type Batches } from '../../replica/query/plans/matching
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { isComplete } from '../complete.ts';
 import type { SharedContext } from '../shared-context.ts';
+import { type Footprint, noteQuery } from './footprint.ts';
 
 /** The members of a context that make the reads of its tools checks. */
 export type Checking = Required<Pick<SharedContext, 'checkingReader' | 'onFieldRead'>>;
 
-export const checking = (checks: () => Checks, grant: Grant, definitions: DefinedCollections): Checking => ({
-  checkingReader: () => new CheckingReader(checks(), grant, definitions),
+export const checking = (
+  checks: () => Checks,
+  grant: Grant,
+  definitions: DefinedCollections,
+  footprint?: Footprint,
+): Checking => ({
+  checkingReader: () => new CheckingReader(checks(), grant, definitions, footprint),
   onFieldRead: ({ document }, key) => {
     if (key !== '_id') checks().readField(document, key);
   },
@@ -31,16 +37,24 @@ export const checking = (checks: () => Checks, grant: Grant, definitions: Define
 class CheckingReader extends TransactionReader {
   readonly #checks: Checks;
   readonly #definitions: DefinedCollections;
+  readonly #footprint: Footprint | undefined;
 
-  constructor(checks: Checks, { rights, subject, holdings }: Grant, definitions: DefinedCollections) {
+  constructor(
+    checks: Checks,
+    { rights, subject, holdings }: Grant,
+    definitions: DefinedCollections,
+    footprint?: Footprint,
+  ) {
     super(checks.reader, rights, subject);
     this.holdings = holdings;
     this.#checks = checks;
     this.#definitions = definitions;
+    this.#footprint = footprint;
   }
 
   override get(collection: string, id: string): StoredDocument | undefined {
     this.#checks.readDocument(collection, id);
+    this.#footprint?.checked.add(collection);
     const document = super.get(collection, id);
     const definition = this.#definitions.get(collection);
     // The tools take an incomplete document for absent, which a write to any of its fields may end (D12).
@@ -53,7 +67,7 @@ class CheckingReader extends TransactionReader {
   override *page(request: PageRequest): Steps<Page> {
     const { collection, order, first } = request;
     const page = yield* super.page(request);
-    const visible = yield* this.visibleFilter(collection, request.filter);
+    const visible = yield* this.#queried(collection, request.filter);
     const last = first !== undefined && first < queryLimits.pageSize ? page.documents[first - 1] : undefined;
     // Under a mask, a document's place in the order does not follow from its stored value.
     const bound = last && this.rights.masks(collection).length === 0 ? upTo(last, order) : undefined;
@@ -67,7 +81,7 @@ class CheckingReader extends TransactionReader {
     const { collection, grouping } = query;
     const groups = yield* super.groups(query);
     const paths = readPaths(grouping);
-    const filter = yield* this.visibleFilter(collection, query.filter);
+    const filter = yield* this.#queried(collection, query.filter);
     this.#checks.readQuery({ collection, filter, reads: paths.length === 0 ? 'count' : paths });
     return groups;
   }
@@ -76,6 +90,13 @@ class CheckingReader extends TransactionReader {
   override *matching(collection: string, filter: Filter | undefined): Batches {
     const visible = yield* asEmptyBatches(this.visibleFilter(collection, filter));
     this.#checks.readQuery({ collection, filter: visible, reads: 'all' });
+    this.#footprint?.checked.add(collection);
     yield* super.matching(collection, filter);
+  }
+
+  *#queried(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
+    const visible = yield* this.visibleFilter(collection, filter);
+    if (this.#footprint) noteQuery(this.#footprint, collection, filter, visible);
+    return visible;
   }
 }

@@ -11,6 +11,7 @@ import type { Context } from '../context.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { SharedContext } from '../shared-context.ts';
 import { checking } from './checking-reader.ts';
+import { footprintOf } from './footprint.ts';
 import { changedMeanwhile, HeldResult } from './held-result.ts';
 
 export interface CallOptions {
@@ -80,7 +81,7 @@ export class ResolverCall {
       if (difference) throw changedMeanwhile('reader()', difference, 'read inside transaction()');
     });
     if (checks === undefined) return yield* read(context);
-    const tools = checking(() => checks, transaction.grant, definitions);
+    const tools = checking(() => checks, transaction.grant, definitions, footprintOf(context));
     const result = yield* read({ ...context, ...tools });
     latest = result;
     const kept = this.#hold(result, tools.onFieldRead);

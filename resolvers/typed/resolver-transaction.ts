@@ -7,12 +7,12 @@ import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
 import { RequestMemory } from '../request-memory.ts';
 import { checking } from './checking-reader.ts';
+import { type Footprint, footprintOf, notingWrites } from './footprint.ts';
 import type { CallingContext } from './resolver-call.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 import { shown } from './resolver-writer.ts';
 import { outlineOf, valueFrom } from './result-outline.ts';
 import { writeTools } from './shared-tools.ts';
-import { writeLogger } from './write-log.ts';
 
 export type MutationTools = ReturnType<typeof writeTools>;
 type Run = (tools: MutationTools) => unknown;
@@ -21,9 +21,16 @@ type Run = (tools: MutationTools) => unknown;
  * The tools of one run. They read what it has written so far, and count the memory of its own writes.
  * @param merges true: their reads are no checks
  */
-export function toolsOf(context: Context, writer: GuardedWriter, newId: NewId, merges: boolean): MutationTools {
+export function toolsOf(
+  context: Context,
+  writer: GuardedWriter,
+  newId: NewId,
+  merges: boolean,
+  footprint?: Footprint,
+): MutationTools {
   const { transaction, definitions } = context;
-  const checks = transaction && !merges ? checking(() => writer.checks, transaction.grant, definitions) : undefined;
+  const checks =
+    transaction && !merges ? checking(() => writer.checks, transaction.grant, definitions, footprint) : undefined;
   return writeTools({ ...context, ...checks, reader: writer, memory: new RequestMemory() }, writer, newId);
 }
 
@@ -96,8 +103,8 @@ function request<Result extends StoredDocument | readonly StoredDocument[]>(
 ): Result {
   const { transaction, device } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');
-  const logged = writeLogger(context);
+  const footprint = footprintOf(context);
   const write = (writer: GuardedWriter, newId: NewId) =>
-    writer.atomically(() => run(logged(toolsOf(context, writer, newId, merges))));
+    writer.atomically(() => run(notingWrites(toolsOf(context, writer, newId, merges, footprint), footprint)));
   return transaction.request(seeded(device, write));
 }

@@ -1,5 +1,4 @@
 /** What `doctor` says if a generated mutation can go around the checks of a custom one. */
-import type { GraphQLSchema } from 'graphql';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import {
   mutationsNamedBy,
@@ -9,30 +8,18 @@ import {
 } from '../../definitions/named-mutations.ts';
 import { noRules } from '../../definitions/rules.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
-import { type MutationWrites, writesInRuns, writesInTexts } from '../../schema/mutation-writes.ts';
 import { advice } from './findings.ts';
 
-/** Needs no running server. */
-export const bypassesInTexts = (schema: GraphQLSchema, definitions: Definitions): readonly Finding[] =>
-  judgeBypasses(writesInTexts(schema, definitions), definitions);
-
-/** Leaves out what `bypassesInTexts` finds. */
-export function bypassesInRuns(schema: GraphQLSchema, definitions: Definitions): readonly Finding[] {
-  const known = writesInTexts(schema, definitions);
-  const further = Array.from(writesInRuns(schema), ([mutation, collections]) => {
-    const unknown = [...collections].filter((name) => !known.get(mutation)?.has(name));
-    return [mutation, new Set(unknown)] as const;
-  });
-  return judgeBypasses(new Map(further), definitions);
-}
-
-function judgeBypasses(writes: MutationWrites, { collections, api }: Definitions): readonly Finding[] {
+/** @param writersOf the mutations that write a collection with their caller's rights */
+export function judgeBypasses(
+  { collections, api }: Definitions,
+  writersOf: (collection: string) => readonly string[],
+): readonly Finding[] {
   if (!api.generated) return [];
   return collections
     .filter((definition) => definition.api !== false)
     .flatMap((definition) => {
-      const writers = [...writes.keys()].filter((mutation) => writes.get(mutation)?.has(definition.name));
-      const bypassed = writers.filter((mutation) => openActions(definition, mutation).length > 0);
+      const bypassed = writersOf(definition.name).filter((mutation) => openActions(definition, mutation).length > 0);
       return bypassed.length === 0 ? [] : adviceOn(definition, bypassed);
     });
 }

@@ -30,13 +30,13 @@ import { withCutOff } from '../telemetry/health.ts';
 import { Activity } from './activity.ts';
 import { judgeBackups } from './backup-findings.ts';
 import { diagnoseBlobStore } from './blob-store-findings.ts';
-import { bypassesInRuns, bypassesInTexts } from './bypass-findings.ts';
 import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
 import { advice } from './findings.ts';
 import { judgeHistory } from './history-findings.ts';
 import { IncompleteDocuments } from './incomplete-findings.ts';
 import { judgeDuplicates, judgeLinks } from './link-findings.ts';
+import { mutationFindingsInRuns, mutationFindingsInTexts } from './mutation-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
 import { release } from './release.ts';
 import { SiteFailures, type SiteFailuresOptions } from './site-failures.ts';
@@ -206,7 +206,7 @@ export class Inspector implements Inspection, Disposable {
     const peers = status.peers.map(({ id, behindWhenSeen }) => ({ id, behindBy: behindWhenSeen }));
     return [
       ...found,
-      ...bypassesInTexts(schema, definitions),
+      ...mutationFindingsInTexts(schema, definitions),
       ...judgeReplica({ ...status, peers, problem: this.problem }, timers.now()),
       ...(await this.documentFindings()),
       ...(await this.linkFindings()),
@@ -225,7 +225,7 @@ export class Inspector implements Inspection, Disposable {
       ...erasures,
       ...files,
       ...judgeBackups(this.backups()),
-      ...bypassesInRuns(schema, definitions),
+      ...mutationFindingsInRuns(schema, definitions),
       ...(addressProblem === undefined ? [] : [advice(addressProblem)]),
     ];
   }
