@@ -3,6 +3,7 @@
  * document fails its whole batch. The batch is then split until all refused documents are found and the others are
  * imported.
  */
+import { statusByCode } from '../../common/errors.ts';
 import { type Field, withoutCounters } from '../client/fields.ts';
 import { RefusedError, type Server } from '../client/server.ts';
 import type { Batch, Outgoing, Place, Rejection } from './batcher.ts';
@@ -33,10 +34,7 @@ export interface Import {
   readonly onRejected: (rejection: Rejection) => void;
 }
 
-/**
- * Codes of errors that may be the fault of a document; any other error ends the import. So does one of these if it is
- * about the collection's name, which all documents share.
- */
+/** Tideline's codes of errors that may be the fault of a document. */
 const refusalsOfDocuments = new Set([
   'BAD_REQUEST',
   'BAD_USER_INPUT',
@@ -118,6 +116,20 @@ async function upsert(work: Import, progress: Progress, batch: readonly Outgoing
 
 /** Sends documents as one transaction. @returns undefined if they were written */
 async function refusalOf(work: Import, part: readonly Outgoing[]): Promise<RefusedError | undefined> {
+  const error = await send(work, part);
+  if (error !== undefined && !(await isOfDocument(work, error))) throw error;
+  return error;
+}
+
+/** Any other error ends the import, since all documents would get it. */
+async function isOfDocument(work: Import, { code, argument }: RefusedError): Promise<boolean> {
+  if (argument?.split('.')[0] === 'collection') return false;
+  if (refusalsOfDocuments.has(code)) return true;
+  // A `beforeCommit` has codes of its own. So has a plugin, but that refuses a request without documents too.
+  return !Object.hasOwn(statusByCode, code) && (await send(work, [])) === undefined;
+}
+
+async function send(work: Import, part: readonly Outgoing[]): Promise<RefusedError | undefined> {
   const { server, collection, keptCounters } = work;
   const documents = `[${part.map(({ json }) => json).join()}]`;
   const others = keptCounters && part.map(({ json }) => withoutCounters(keptCounters, JSON.parse(json)));
@@ -126,9 +138,8 @@ async function refusalOf(work: Import, part: readonly Outgoing[]): Promise<Refus
     await server.askWithJson(others ? upsertKeepingCounters : upsertMany, variables);
     return undefined;
   } catch (error) {
-    if (!(error instanceof RefusedError) || !refusalsOfDocuments.has(error.code)) throw error;
-    if (error.argument?.split('.')[0] === 'collection') throw error;
-    return error;
+    if (error instanceof RefusedError) return error;
+    throw error;
   }
 }
 
