@@ -174,7 +174,7 @@ export class Operations {
 }
 
 function runsServerCode(schema: GraphQLSchema, document: DocumentNode): boolean {
-  const mutations = new Set<object>(customMutations(schema));
+  const mutations = new Set(customMutations(schema).map(({ field }) => field));
   return selects(schema, document, (field) => mutations.has(field)) && selects(schema, document, isServerField);
 }
 
