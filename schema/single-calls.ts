@@ -14,7 +14,8 @@ export const calledOnce =
     const place = responsePathAsArray(info.path).join('.');
     const known = calls.get(place);
     if (known) return known.valueIn(context);
-    const call = new ResolverCall({ isMutation: info.path.prev === undefined, merges: extensions.merges === true });
+    const isMutation = info.path.prev === undefined || extensions.isMutation === true;
+    const call = new ResolverCall({ isMutation, merges: extensions.merges === true });
     const end = (value: unknown) => {
       call.end(value);
       if (call.isKept) calls.set(place, call);

@@ -72,8 +72,14 @@ await using second = startServer('replica-1');
 const ports = [firstPort, await second.askNumber('port')];
 const clients = Array.from({ length: clientCount }, (_, index) => new Client(Number(ports[index % ports.length])));
 
+interface Measured {
+  readonly rate: number;
+  /** Of both servers, for each booking. */
+  readonly cpu: number;
+}
+
 /** Each client books its own room, again after each answer. */
-async function measure(query: string, warmUp: number): Promise<{ rate: number; cpu: number }> {
+async function measure(query: string, warmUp: number): Promise<Measured> {
   let booked = 0;
   let isStopped = false;
   const counts = async () => {
@@ -109,7 +115,7 @@ async function slowestVerdict(query: string, winners: number): Promise<number> {
 
 const rows: string[][] = [];
 for (const { way, unchecked, checked } of comparisons) {
-  const pairs = [];
+  const pairs: (readonly [Measured, Measured])[] = [];
   for (let round = 0; round < rounds; round += 1) {
     const warmUp = round === 0 ? warmUpSeconds : 1;
     pairs.push([await measure(unchecked, warmUp), await measure(checked, warmUp)] as const);

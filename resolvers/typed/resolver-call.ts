@@ -15,7 +15,7 @@ import { footprintOf } from './footprint.ts';
 import { changedMeanwhile, HeldResult } from './held-result.ts';
 
 export interface CallOptions {
-  /** The reads of another field are checks only if it writes, as those of a namespace may. */
+  /** True also within a namespace of mutations. The reads of another field are checks only after it has written. */
   readonly isMutation: boolean;
   /** @see GraphQLFieldExtensions.merges */
   readonly merges: boolean;

@@ -28,7 +28,15 @@ class Receipt {
 const like = { increment: { likes: 1 } };
 
 const serverResolvers = {
+  Desk: {
+    async hold(_, { name }: { name: string }, { reader, transaction }) {
+      if (reader().get('rooms', 'blue')?.holder) throw refusal('TAKEN');
+      await charge();
+      return transaction(({ update }) => update('rooms', 'blue', { set: { holder: name } }));
+    },
+  },
   Mutation: {
+    desk: () => ({}),
     async payThenLike(_, __, { transaction }) {
       await charge();
       return transaction(({ update }) => update('rooms', 'blue', like));
@@ -72,7 +80,9 @@ const serverResolvers = {
 
 const definitions = defineCollections(collections, {
   typeDefs: `type Receipt { room: Room }
+  type Desk { hold(name: String!): Room }
   extend type Mutation {
+    desk: Desk
     payThenLike: Room, likeThenPay: Receipt, likeIfOpen: Room, holdOutside: Room, bookOutside: Stay
     payThenCount: Int, countThenPay: Int, countInside: Int
   }`,
@@ -116,15 +126,17 @@ it.each([
   expect(charges).toBe(10);
 });
 
-it.each(['holdOutside { __typename }', 'bookOutside { __typename }', 'countThenPay'])(
-  'if what %s has read outside of its transaction changes, it is refused and not called again',
-  async (field) => {
-    const site = await openRoom(2);
+it.each([
+  'holdOutside { __typename }',
+  'bookOutside { __typename }',
+  'countThenPay',
+  'desk { hold(name: "Ann") { name } }',
+])('if what %s has read outside of its transaction changes, it is refused and not called again', async (field) => {
+  const site = await openRoom(2);
 
-    expect(await race(site.replicas, field, 2)).toEqual({ ok: 1, TRANSACTION_CONFLICT: 3 });
-    expect(charges).toBe(4);
-  },
-);
+  expect(await race(site.replicas, field, 2)).toEqual({ ok: 1, TRANSACTION_CONFLICT: 3 });
+  expect(charges).toBe(4);
+});
 
 it('a client without a token reads its own write at a replica that gets the log later', async () => {
   const site = await openRoom(2);
