@@ -1,9 +1,22 @@
 /** The types of `extend`, with which an app adds to the schema through the builder of Pothos. */
 import type SchemaBuilder from '@pothos/core';
 import type { FieldDefinition } from './definitions.ts';
-import type { DocumentOf, SentDocument, SentFilter, Sources, ValueOf } from './document-types.ts';
+import type { AnyDocument, DocumentOf, SentDocument, SentFilter, Sources, ValueOf } from './document-types.ts';
 import type { BuiltInScalars, CustomScalars } from './scalar-types.ts';
-import type { MutationTools, OperationContext, ServerTools } from './tool-types.ts';
+import type {
+  EraseOptions,
+  EventKind,
+  EventOfKind,
+  Events,
+  IssueToken,
+  LiveEvent,
+  LiveQuery,
+  Maybe,
+  MutationTools,
+  OperationContext,
+  Reader,
+  ServerContext,
+} from './tool-types.ts';
 
 declare module 'graphql' {
   interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
@@ -19,7 +32,39 @@ declare module 'graphql' {
 /** A parameter of a shared resolver that declares no type takes anything. */
 type Declared<Type> = [Type] extends [never] ? unknown : Type;
 
-export interface ExtensionTools<Collections extends Sources> extends ServerTools<Collections> {
+/** Each does what the member of `context` with its name does. */
+interface ContextHelpers<Collections extends Sources> {
+  reader(context: OperationContext): Reader<Collections>;
+  /** Unlike with `context.transaction`, `run` must return documents. */
+  transaction<Result extends AnyDocument | readonly AnyDocument[]>(
+    context: OperationContext,
+    run: (tools: MutationTools<Collections>) => Result,
+  ): Result;
+  live<Name extends keyof Collections>(
+    context: OperationContext,
+    collection: Name,
+    query?: LiveQuery<Collections[Name]>,
+  ): Promise<AsyncIterable<LiveEvent<DocumentOf<Collections[Name]>>>>;
+  events<Name extends keyof Collections, Kind extends EventKind>(
+    context: OperationContext,
+    collection: Name,
+    kinds: readonly Kind[],
+    isWanted?: (event: EventOfKind<DocumentOf<Collections[Name]>, Kind>) => boolean,
+  ): AsyncIterable<EventOfKind<DocumentOf<Collections[Name]>, Kind>>;
+  events<Name extends keyof Collections, Kind extends EventKind>(
+    context: OperationContext,
+    collection: Name,
+    kind: Kind,
+    isWanted?: (event: Events<DocumentOf<Collections[Name]>>[Kind]) => boolean,
+  ): AsyncIterable<Events<DocumentOf<Collections[Name]>>[Kind]>;
+  asAdmin(context: OperationContext): ServerContext<Collections>;
+  erase(context: OperationContext, collection: keyof Collections, id: string, options?: EraseOptions): boolean;
+  endSessions(context: OperationContext, subject: string): void;
+  fileUrl(context: OperationContext, id: Maybe<string>): string | null;
+  readonly issueToken: IssueToken;
+}
+
+export interface ExtensionTools<Collections extends Sources> extends ContextHelpers<Collections> {
   /** Makes a Pothos resolver of a function that devices run too. A mutation runs in the operation's transaction. */
   shared<Parent, Args, Result>(
     resolver: (parent: Parent, args: Args, tools: MutationTools<Collections>) => Result,
@@ -61,6 +106,7 @@ type Enumerations<Collections extends Sources> = {
 
 /** What the builder knows by name: the types of the definitions, their inputs and filters, and the scalars. */
 interface SchemaTypes<Collections extends Sources> extends ResolverTypes {
+  Context: ServerContext<Collections>;
   // Pothos knows no enums by name, but takes the name of a scalar wherever it takes an enum.
   Scalars: Omit<BuiltInScalars, keyof CustomScalars> &
     Pick<CustomScalars, keyof CustomScalars> &

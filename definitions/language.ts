@@ -53,10 +53,10 @@ export type { Through } from './rule-language.ts';
 export { and, anyone, claim, not, or, path, role, signedIn, through } from './rule-language.ts';
 export type { CustomScalars } from './scalar-types.ts';
 export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-language.ts';
-export type { ServerContext, ServerResolvers } from './server-resolvers.ts';
+export type { ServerResolvers } from './server-resolvers.ts';
 export type { Resolvers } from './shared-resolvers.ts';
 export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
-export type { MutationTools, OperationContext, ResolverTools } from './tool-types.ts';
+export type { MutationTools, OperationContext, ResolverTools, ServerContext } from './tool-types.ts';
 
 /** One collection: the name of its GraphQL type (`Person`) and the known fields of its documents. */
 export interface CollectionSource<Fields = FieldDefinitions, Type extends string = string> {

@@ -1,30 +1,7 @@
 /** The types of `serverResolvers`, which follow from the definitions. */
 import type { GraphQLFieldExtensions, GraphQLResolveInfo } from 'graphql';
 import type { DocumentOf, Sources } from './document-types.ts';
-import type { MutationTools, OperationContext, Reader, ServerTools } from './tool-types.ts';
-
-type WithoutContext<Tool> = Tool extends (context: OperationContext, ...rest: infer Rest) => infer Result
-  ? (...rest: Rest) => Result
-  : never;
-
-/** The third argument of a server resolver. It also has what Yoga and Envelop plugins add to their context. */
-export interface ServerContext<Collections extends Sources> extends OperationContext {
-  /** Reads under the caller's rules. Its `find` and `count` are asynchronous. */
-  reader(): Reader<Collections>;
-  /**
-   * Writes in the transaction of the operation, which is committed once all its fields have succeeded.
-   * @param work must be synchronous and have no other effects: it runs again at the commit if others wrote meanwhile
-   */
-  transaction<Result>(work: (tools: MutationTools<Collections>) => Result): Result;
-  /** The same operation, without the limits that rules set to its sender. */
-  asAdmin(): ServerContext<Collections>;
-  readonly live: WithoutContext<ServerTools<Collections>['live']>;
-  readonly events: WithoutContext<ServerTools<Collections>['events']>;
-  readonly erase: WithoutContext<ServerTools<Collections>['erase']>;
-  readonly endSessions: WithoutContext<ServerTools<Collections>['endSessions']>;
-  readonly fileUrl: WithoutContext<ServerTools<Collections>['fileUrl']>;
-  readonly issueToken: ServerTools<Collections>['issueToken'];
-}
+import type { ServerContext } from './tool-types.ts';
 
 /** As a method it also takes a function that declares narrower types. */
 type Resolver<Parent, Context> = {

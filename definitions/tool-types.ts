@@ -2,7 +2,7 @@
 import type { Json } from '../replica/values/json.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { Aggregate, AggregateOptions, UntypedAggregate } from './aggregate-types.ts';
-import type { AnyDocument, Changes, DocumentOf, NewDocument, Sources, Unnamed } from './document-types.ts';
+import type { Changes, DocumentOf, NewDocument, Sources, Unnamed } from './document-types.ts';
 import type { Matching, Offset, Query } from './query-types.ts';
 
 /** A collection whose definition a call of `beforeCommit`'s tools does not name. */
@@ -122,7 +122,10 @@ export interface OperationContext {
   readonly isDryRun: boolean;
 }
 
-interface LiveEvent<Document> {
+/** `after` is the token of the last event that the client has. */
+export type LiveQuery<Source extends Sources[string]> = Query<Source> & { readonly after?: Maybe<string> };
+
+export interface LiveEvent<Document> {
   /** True for the first event, unless it continues from a token. */
   readonly initial: boolean;
   /** The whole result after the event. */
@@ -131,7 +134,7 @@ interface LiveEvent<Document> {
   readonly token: string;
 }
 
-interface Events<Document> {
+export interface Events<Document> {
   readonly created: Document;
   /** Also if the document comes into the caller's sight. */
   readonly updated: Document;
@@ -142,10 +145,10 @@ interface Events<Document> {
   readonly removed: Document & { readonly id: string };
 }
 
-type EventKind = keyof Events<unknown>;
+export type EventKind = keyof Events<unknown>;
 
 /** An event of a subscription to several kinds. */
-type EventOfKind<Document, Kind extends EventKind> = {
+export type EventOfKind<Document, Kind extends EventKind> = {
   readonly [One in Kind]: { readonly kind: One; readonly document: Events<Document>[One] };
 }[Kind];
 
@@ -186,54 +189,45 @@ export interface MutationTools<Collections extends Sources>
   readonly now: string;
 }
 
-type Maybe<Value> = Value | null | undefined;
+export type Maybe<Value> = Value | null | undefined;
 
-/** The tools that only the server has. */
-export interface ServerTools<Collections extends Sources> {
+/** The third argument of a server resolver. It also has what Yoga and Envelop plugins add to their context. */
+export interface ServerContext<Collections extends Sources> extends OperationContext {
   /** Like the tool `fileUrl` of shared resolvers. */
-  fileUrl(context: OperationContext, id: Maybe<string>): string | null;
-  reader(context: OperationContext): Reader<Collections>;
+  fileUrl(id: Maybe<string>): string | null;
+  /** Reads under the caller's rules. Its `find`, `count` and `aggregate` are asynchronous. */
+  reader(): Reader<Collections>;
   /**
    * Writes in the transaction of the operation, which is committed once all its fields have succeeded.
-   * @param run must only read and write through its argument, and returns documents: it runs again at the commit if
-   * others wrote meanwhile
+   * @param run must be synchronous and have no other effects: it runs again at the commit if others wrote meanwhile
    */
-  transaction<Result extends AnyDocument | readonly AnyDocument[]>(
-    context: OperationContext,
-    run: (tools: MutationTools<Collections>) => Result,
-  ): Result;
-  /**
-   * Subscribes to a query: the first event has its result, and each event after it what a transaction made of it.
-   * @param query `after` is the token of the last event that the client has
-   */
+  transaction<Result>(run: (tools: MutationTools<Collections>) => Result): Result;
+  /** Subscribes to a query: the first event has its result, and each event after it what a transaction made of it. */
   live<Name extends keyof Collections>(
-    context: OperationContext,
     collection: Name,
-    query?: Query<Collections[Name]> & { readonly after?: string | null | undefined },
+    query?: LiveQuery<Collections[Name]>,
   ): Promise<AsyncIterable<LiveEvent<DocumentOf<Collections[Name]>>>>;
   /** Subscribes to several kinds of events of a collection, in the order of their writes. */
   events<Name extends keyof Collections, Kind extends EventKind>(
-    context: OperationContext,
     collection: Name,
     kinds: readonly Kind[],
     isWanted?: (event: EventOfKind<DocumentOf<Collections[Name]>, Kind>) => boolean,
   ): AsyncIterable<EventOfKind<DocumentOf<Collections[Name]>, Kind>>;
   /** Subscribes to a collection: one event for each document that the caller sees, and none at the start. */
   events<Name extends keyof Collections, Kind extends EventKind>(
-    context: OperationContext,
     collection: Name,
     kind: Kind,
     isWanted?: (event: Events<DocumentOf<Collections[Name]>>[Kind]) => boolean,
   ): AsyncIterable<Events<DocumentOf<Collections[Name]>>[Kind]>;
   /** The same operation, without the limits that rules set to its sender. */
-  asAdmin(context: OperationContext): OperationContext;
+  asAdmin(): ServerContext<Collections>;
   /**
    * Removes a document in the transaction of the operation. After the commit, a job erases it for good, with its
    * dependents, versions and files. The caller needs the right to remove the document.
    * @returns false if the caller sees no such document; the admin also erases a document that was removed
    */
-  erase(context: OperationContext, collection: keyof Collections, id: string, options?: EraseOptions): boolean;
+  erase(collection: keyof Collections, id: string, options?: EraseOptions): boolean;
   /** After the commit, the site refuses the subject's earlier tokens. No rule applies, so check who asks. */
-  endSessions(context: OperationContext, subject: string): void;
+  endSessions(subject: string): void;
   readonly issueToken: IssueToken;
 }

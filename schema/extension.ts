@@ -39,6 +39,7 @@ import { firstNamesIn } from '../resolvers/typed/second-names.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { showingMissingValue, showingPlainErrors } from './plain-errors.ts';
 import { customContext } from './plugin-context.ts';
+import type { ServerContexts } from './server-context.ts';
 import { calledOnce } from './single-calls.ts';
 import { wrapField } from './wrappers.ts';
 
@@ -48,10 +49,18 @@ declare module 'graphql' {
   }
 }
 
+/** The fields of a built schema take any context. */
+type AnyField = ReturnType<GraphQLObjectType['getFields']>[string];
+
 const customMark = 'isCustom';
 
 /** @param generated the schema without custom resolvers */
-export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSchema, names: ApiNames): void {
+export function prepareCustomFields(
+  schema: GraphQLSchema,
+  generated: GraphQLSchema,
+  names: ApiNames,
+  contextOf: ServerContexts,
+): void {
   for (const type of Object.values(schema.getTypeMap())) {
     if (isAbstractType(type) && !generated.getType(type.name)) prepareAbstract(type, schema);
     if (!isObjectType(type) || type.name.startsWith('__')) continue;
@@ -61,7 +70,7 @@ export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSch
     const isGenerated = (name: string) => Object.hasOwn(known, name) && names.generated(name, type.name) === name;
     for (const field of Object.values(type.getFields()))
       if (isGenerated(field.name)) unwrap(field);
-      else prepare(field, `${type.name}.${field.name}`);
+      else prepare(field, `${type.name}.${field.name}`, contextOf);
   }
   for (const type of Object.values(schema.getTypeMap()).filter(isInterfaceType))
     markInterface(type, schema, !generated.getType(type.name));
@@ -110,15 +119,14 @@ function unwrap(field: GraphQLField<unknown, Context>): void {
   if (pothosSubscribeWrapped) Object.assign(field, { subscribe: pothosOriginalSubscribe });
 }
 
-function prepare(field: GraphQLField<unknown, Context>, name: string): void {
-  const { subscribe } = field;
-  const given: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
-  const resolve = runsOnDevices(field) ? given : calledOnce(given, field);
+function prepare(field: GraphQLField<unknown, Context>, name: string, contextOf: ServerContexts): void {
+  const { subscribe }: AnyField = field;
+  const resolve = withItsContext(field, contextOf);
   const withFirstNames = firstNamesIn(field.args);
   field.resolve = (source, args, context, info) => {
     const run = () => {
       const here = contextAt(context, info);
-      const value = resolve(own(source, context, info), withFirstNames(withDoubles(args)), customContext(here), info);
+      const value = resolve(own(source, context, info), withFirstNames(withDoubles(args)), here, info);
       if (value instanceof Promise && isTypedDocument(source, context)) context.memory.hold(source.document);
       return typed(adopted(value, field.type, here), field.type, name, context);
     };
@@ -132,15 +140,24 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {
-      const open = () => subscribe(source, withFirstNames(withDoubles(args)), customContext(context), info);
+      // A field of `typeDefs` has `isMutation`, and its subscription makes the app's context by itself.
+      const given = 'isMutation' in field.extensions ? context : contextOf(context);
+      const open = () => subscribe(source, withFirstNames(withDoubles(args)), given, info);
       const opened = context.definitions.api.maskErrors ? open() : showingPlainErrors(open);
       const events = await inTime(Promise.resolve(opened), name);
       if (!(events instanceof Source))
-        throw new Error(`${name} must subscribe with live(context, …) or events(context, …)`);
+        throw new Error(`${name} must subscribe with context.live(…) or context.events(…)`);
       return events;
     };
   const isShared = runsOnDevices(field) && !field.extensions.pothosResolveWrapped;
   field.extensions = { ...(isShared && { shared: true }), ...field.extensions, ...readsOthers, [customMark]: true };
+}
+
+/** Tideline's own code needs the operation's context, and the app's code gets that of server resolvers. */
+function withItsContext(field: AnyField, contextOf: ServerContexts): GraphQLFieldResolver<unknown, Context> {
+  const { resolve = defaultFieldResolver } = field;
+  if (runsOnDevices(field)) return (source, args, context, info) => resolve(source, args, customContext(context), info);
+  return calledOnce((source, args, context, info) => resolve(source, args, contextOf(context), info), field);
 }
 
 const hasSharedResolver = ({ extensions }: GraphQLField<unknown, Context>): boolean =>

@@ -8,7 +8,7 @@ import { mutationsNamedBy, namedMutations, writeRuleLists } from '../definitions
 import type { Context } from '../resolvers/context.ts';
 import { isCustomField } from './extension.ts';
 import { type MutationField, mutationFields, rootOfPath } from './mutation-fields.ts';
-import { customContext } from './plugin-context.ts';
+import { cacheKeyOf } from './plugin-context.ts';
 import { wrapField } from './wrappers.ts';
 
 export const customMutations = (schema: GraphQLSchema): readonly MutationField[] =>
@@ -35,9 +35,8 @@ export function nameMutations(schema: GraphQLSchema, definitions: Definitions): 
 
 /** Only the mutation's own resolver gets this context. Other root fields, and those of its result, do not. */
 function contextOf(mutation: string, context: Context): Context {
-  // Pothos plugins keep their caches by context, and these must still span the operation.
-  const caches = { [contextCacheSymbol]: customContext(context) };
-  return { ...caches, ...context, transaction: context.transaction?.through(mutation) };
+  const caches = { [contextCacheSymbol]: cacheKeyOf(context) };
+  return { ...context, ...caches, transaction: context.transaction?.through(mutation) };
 }
 
 function checkNames(schema: GraphQLSchema, { collections }: Definitions): void {

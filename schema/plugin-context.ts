@@ -1,4 +1,5 @@
 /** Where resolvers meet the context of Yoga and Envelop plugins. */
+import { contextCacheSymbol } from '@pothos/core';
 import type { GraphQLField } from 'graphql';
 import { memoized } from '../common/memoized.ts';
 import type { Context } from '../resolvers/context.ts';
@@ -9,13 +10,25 @@ export const wrappedByPlugin = { isWrapped: true } as const;
 export const isWrappedField = ({ extensions }: GraphQLField<unknown, unknown>): boolean =>
   extensions.isWrapped === wrappedByPlugin.isWrapped;
 
-/** One for each context, as Pothos plugins keep their caches by it. */
-const extended = memoized((context: Context): Context => {
-  const { ofPlugins = {} } = context;
-  const taken = Object.keys(ofPlugins).find((name) => name !== 'principal' && name in context);
+/** What plugins have put into their context. @throws {Error} one of its names is taken */
+export function pluginMembers(context: Context): object | undefined {
+  const { ofPlugins } = context;
+  const taken = ofPlugins && Object.keys(ofPlugins).find((name) => name !== 'principal' && name in context);
   if (taken !== undefined) throw new Error(`a plugin adds ${taken} to the context, which has its own: rename it`);
-  return { ...ofPlugins, ...context, asAdmin: () => extended(context.asAdmin()) };
-});
+  return ofPlugins;
+}
 
-/** The context of a custom resolver also has what plugins have put into theirs. */
+/** Pothos plugins keep their caches by context. A copy for one resolver has its original's key, and shares them. */
+export const cacheKeyOf = (context: Context): unknown =>
+  contextCacheSymbol in context ? context[contextCacheSymbol] : context;
+
+const extended = memoized(
+  (context: Context): Context => ({
+    ...{ ...pluginMembers(context), [contextCacheSymbol]: context },
+    ...context,
+    asAdmin: () => extended(context.asAdmin()),
+  }),
+);
+
+/** For the Pothos plugins around a shared resolver: the operation's context with the members of Yoga's plugins. */
 export const customContext = (context: Context): Context => (context.ofPlugins ? extended(context) : context);

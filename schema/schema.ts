@@ -7,7 +7,6 @@ import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { describeFailure } from '../definitions/error-place.ts';
 import type { IssueToken } from '../definitions/tool-types.ts';
-import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { prepareForApps } from './app-schema.ts';
 import { boundResults } from './bounded-results.ts';
 import { type Builder, checkRegistered, createBuilder } from './builder/builder.ts';
@@ -24,8 +23,10 @@ import { nameMutations } from './named-mutations.ts';
 import { allowOwnIds } from './own-ids.ts';
 import type { DeclaredTypes } from './own-schema.ts';
 import { addPendingFields } from './pending-fields.ts';
+import { helpersWith } from './pothos-helpers.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
 import { profileFields } from './profiled-fields.ts';
+import { bindTypeTests, serverContexts } from './server-context.ts';
 import { addSync } from './sync.ts';
 import { addAccess } from './types/access.ts';
 import { addAggregates } from './types/aggregate.ts';
@@ -97,8 +98,9 @@ function withExtension(definitions: Definitions, issueToken: IssueToken, declare
   if (definitions.pothos) checkRegistered(definitions.pothos);
   try {
     const builder = createBuilder(definitions.pothos);
+    const contextOf = serverContexts(issueToken);
     const tools = {
-      ...extensionTools,
+      ...helpersWith(contextOf),
       implement: (addInterface<Builder['$inferSchemaTypes']>).bind(undefined, builder),
       uploadScalar: addUploadScalar.bind(undefined, builder),
       issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
@@ -112,7 +114,9 @@ function withExtension(definitions: Definitions, issueToken: IssueToken, declare
     addGenerated(builder, definitions, names);
     own.addHeldFields();
     const schema = allowOwnIds(schemaOf(builder, names), definitions.collections, names);
-    prepareCustomFields(schema, generatedSchema(definitions, names), names);
+    const generated = generatedSchema(definitions, names);
+    bindTypeTests(schema, generated, contextOf);
+    prepareCustomFields(schema, generated, names, contextOf);
     return withoutPrivateCollections(declared?.complete(schema) ?? schema, definitions.collections, names);
   } catch (cause) {
     const option = definitions.extend ? 'extend' : 'typeDefs';

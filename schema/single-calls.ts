@@ -3,6 +3,7 @@ import { contextCacheSymbol } from '@pothos/core';
 import { type GraphQLField, type GraphQLFieldResolver, responsePathAsArray } from 'graphql';
 import type { Context } from '../resolvers/context.ts';
 import { type CallingContext, ResolverCall } from '../resolvers/typed/resolver-call.ts';
+import { cacheKeyOf } from './plugin-context.ts';
 
 type Resolver = GraphQLFieldResolver<unknown, CallingContext>;
 
@@ -26,7 +27,6 @@ export const calledOnce =
   };
 
 function contextOf(resolverCall: ResolverCall, context: Context): CallingContext {
-  // Pothos plugins keep their caches by context, and these must still span the operation.
-  const caches = { [contextCacheSymbol]: context };
-  return { ...caches, ...context, resolverCall, asAdmin: () => contextOf(resolverCall, context.asAdmin()) };
+  const caches = { [contextCacheSymbol]: cacheKeyOf(context) };
+  return { ...context, ...caches, resolverCall, asAdmin: () => contextOf(resolverCall, context.asAdmin()) };
 }

@@ -14,14 +14,11 @@ import { endSessionsOf } from '../viewer.ts';
 import { aggregateDocuments } from './aggregate-tool.ts';
 import type { TypedAggregateArguments } from './aggregates.ts';
 import { definitionOf } from './collection-named.ts';
-import { events } from './document-events.ts';
 import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
 import { fileUrl } from './file-url.ts';
 import type { CallingContext } from './resolver-call.ts';
 import type { ResolverDocument } from './resolver-documents.ts';
-import { transactionOfDocuments } from './resolver-transaction.ts';
 import { countDocuments, findDocuments, getDocument, type ResolverQuery, readingIn, shown } from './resolver-writer.ts';
-import { shared } from './shared-resolver.ts';
 import { liveBy } from './subscriptions.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
@@ -81,8 +78,6 @@ export const resolverEvent = ({ initial, change, token }: LiveResult, context: C
   documents: Array.from(change.after, (document) => shown(document, context)),
 });
 
-const asAdmin = (context: Context): Context => context.asAdmin();
-
 function erase(context: Context, collection: string, id: string, options?: EraseOptions): boolean {
   if (context.transaction === undefined) throw new Error('custom resolvers can erase in mutations only');
   return writing(context, (within) => eraseDocument(within, definitionOf(within, collection).name, id, options));
@@ -93,14 +88,4 @@ function endSessions(context: Context, subject: string): void {
   writing(context, (within) => endSessionsOf(within.asAdmin(), subject));
 }
 
-export const extensionTools = {
-  shared,
-  reader,
-  transaction: transactionOfDocuments,
-  live,
-  events,
-  asAdmin,
-  erase,
-  endSessions,
-  fileUrl,
-};
+export const extensionTools = { reader, live, erase, endSessions, fileUrl };

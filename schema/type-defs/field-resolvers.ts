@@ -16,10 +16,10 @@ import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { shared } from '../../resolvers/typed/shared-resolver.ts';
 import { readTools } from '../../resolvers/typed/shared-tools.ts';
 import { ownFieldsOf } from '../own-schema.ts';
+import type { ServerContexts } from '../server-context.ts';
 import { hasMerges } from './merges-directive.ts';
 import type { GivenResolver, ResolverMaps, ServerResolver } from './resolver-maps.ts';
 import { placeOf } from './sdl.ts';
-import type { ServerContexts } from './server-context.ts';
 import { type StoredField, storedField } from './stored-fields.ts';
 
 type Field = GraphQLField<unknown, unknown>;

@@ -18,6 +18,7 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import type { OwnSchema } from '../../definitions/own-schema.ts';
 import type { IssueToken } from '../../definitions/tool-types.ts';
 import type { DeclaredTypes } from '../own-schema.ts';
+import { serverContexts } from '../server-context.ts';
 import { borrow, type GeneratedSchema } from './borrowed-types.ts';
 import { completed } from './completion.ts';
 import { type FieldScope, resolutionsOf } from './field-resolvers.ts';
@@ -25,7 +26,6 @@ import { mergesName, withMerges } from './merges-directive.ts';
 import { PothosTypes } from './pothos-types.ts';
 import { ResolverMaps } from './resolver-maps.ts';
 import { documentsOf, placeOf, schemaOf } from './sdl.ts';
-import { serverContexts } from './server-context.ts';
 import { withoutSubgraphDirectives } from './subgraph-directives.ts';
 
 /** @throws {DefinitionError} lists all faults, one per line, each with its place */

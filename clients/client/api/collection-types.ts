@@ -1,10 +1,11 @@
 /** The types of scopes and optimistic functions follow from the definitions, which an app imports only as a type. */
+import type { UntypedAggregate } from '../../../definitions/aggregate-types.ts';
 import type { testsByType, typesByKind } from '../../../definitions/comparisons.ts';
 import type { Sources } from '../../../definitions/document-types.ts';
 import type { IdName } from '../../../definitions/names.ts';
 import type { ValuesByKind } from '../../../definitions/rule-language.ts';
 import type { Resolvers as TypedResolvers } from '../../../definitions/shared-resolvers.ts';
-import type { MutationTools, Writer } from '../../../definitions/tool-types.ts';
+import type { MutationTools } from '../../../definitions/tool-types.ts';
 
 type AnyFields = Readonly<Record<string, unknown>>;
 
@@ -128,19 +129,21 @@ type ScopeOf<Collections, Name extends keyof Collections> = Name extends string
 
 type AnyDocument = AnyFields & { readonly _id: string };
 
-interface AnyWriter {
-  get(collection: string, id: string): AnyDocument | undefined;
+/** The tools of a mutation, for definitions that the compiler does not know. */
+interface AnyTools extends Pick<MutationTools<Sources>, 'principal' | 'locate' | 'globalId' | 'fileUrl' | 'now'> {
+  get(collection: string, id: string | null | undefined): AnyDocument | undefined;
   find(collection: string, query?: object): readonly AnyDocument[];
   count(collection: string, query?: object): number;
+  aggregate(collection: string, options?: object): UntypedAggregate;
   upsert(collection: string, document: object): AnyDocument;
   update(collection: string, id: string, changes: object): AnyDocument;
   remove(collection: string, id: string, options?: object): boolean;
 }
 
-type WriterOf<Collections> = string extends keyof Collections
-  ? AnyWriter
+type ToolsOf<Collections> = string extends keyof Collections
+  ? AnyTools
   : Collections extends Sources
-    ? Writer<Collections>
+    ? NoInfer<MutationTools<Collections>>
     : never;
 
 /**
@@ -148,12 +151,8 @@ type WriterOf<Collections> = string extends keyof Collections
  * `never`, a function can destructure them and pass them on, or declare their type.
  */
 export type Optimistic<Collections = AnyCollections> = Readonly<
-  Record<string, (args: never, helpers: WriterOf<Collections>) => unknown>
+  Record<string, (args: never, tools: ToolsOf<Collections>) => unknown>
 >;
-
-interface AnyTools extends AnyWriter, Pick<MutationTools<Sources>, 'principal' | 'globalId' | 'now'> {
-  get(collection: string, id: string | null | undefined): AnyDocument | undefined;
-}
 
 /** With `object`, it also takes scalars, and resolvers that know their collections. */
 type AnyResolvers = Readonly<
