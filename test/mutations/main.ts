@@ -1,7 +1,7 @@
 /**
  * `npm run test:mutations` breaks each rule in one place of a copy of the code, and expects a test to fail. It writes
- * a page for each suite, such as test/mutations/merge.md. `--suite merge|sync|sites|world` runs one. `--only TEXT` runs
- * the mutations whose rule or sentence contains the text, and writes no file.
+ * a page for each suite, such as test/mutations/merge.md. `--suite merge|sync|sites|world|checks` runs one.
+ * `--only TEXT` runs the mutations whose rule or sentence contains the text, and writes no file.
  */
 import { spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { markdownTable } from '../../bench/table.ts';
 import { projectFiles } from '../tidy/source-files.ts';
+import { ofChecks } from './checks.ts';
 import type { Mutation } from './mutation.ts';
 import { mergeMutations, syncMutations } from './mutations.ts';
 import { ofSites } from './sites.ts';
@@ -87,6 +88,16 @@ const suites: readonly Suite[] = [
       '[the world](../../docs/internals/testing.md#the-world) must notice it in a part of a random schedule. The table names that seed.',
     ],
     stages: (_, rule) => [['test/world/schedules/stories.test.ts', '-t', `${rule}:`]],
+  },
+  {
+    name: 'checks',
+    mutations: ofChecks,
+    title: 'Each guard of checked mutations, left out',
+    introduction: [
+      'Each mutation leaves out one guard of [checks](../../docs/internals/invariants.md#conditions). The judge that replays the log of a',
+      'random schedule must notice it. The table names that seed.',
+    ],
+    stages: () => [['test/world/checks/checks.test.ts', '-t', 'is serial']],
   },
 ];
 

@@ -1,6 +1,8 @@
 /** `npm run simulate:world` runs random schedules of the whole product. docs/internals/testing.md has its options. */
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
+import { drawChecks } from '../checks/draw.ts';
+import { reportChecks, runChecks } from '../checks/run.ts';
 import { drawNavigation } from '../navigation/draw.ts';
 import { reportNavigation, runNavigation } from '../navigation/run.ts';
 import { defaultStorageMode, storageModes } from '../storage/draw.ts';
@@ -15,6 +17,7 @@ const { values: options } = parseArgs({
     seed: { type: 'string', default: '1' },
     navigation: { type: 'boolean', default: false },
     tills: { type: 'boolean', default: false },
+    checks: { type: 'boolean', default: false },
     'auto-sync': { type: 'boolean', default: false },
     'late-chunks': { type: 'boolean', default: false },
     storage: { type: 'string', default: defaultStorageMode },
@@ -75,6 +78,7 @@ async function simulate<Drawn extends AnySchedule>(
 
 for (const seed of seeds) {
   if (options.tills) await simulate(seed, drawTills(seed), runTills, reportTills);
+  else if (options.checks) await simulate(seed, drawChecks(seed), runChecks, reportChecks);
   else if (options.navigation) await simulate(seed, drawNavigation(seed, storageMode), runNavigation, reportNavigation);
   else await simulate(seed, drawSchedule(seed, options['auto-sync'], storageMode), runSchedule, report);
 }
