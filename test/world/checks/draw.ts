@@ -73,7 +73,7 @@ class Drawing {
     this.#random = new Random(seed);
   }
 
-  addEpisode(): void {
+  addBurst(): void {
     const random = this.#random;
     for (let left = random.pick([0, 1, 1, 2]); left > 0; left -= 1) this.#add(this.#fault(), random.pick([0, 10, 200]));
     const [names, room] = [random.pick(rivals), random.pick(rooms)];
@@ -81,6 +81,18 @@ class Drawing {
     for (let left = 4 + random.below(8); left > 0; left -= 1) {
       if (random.chance(0.06)) this.#add(this.#fault(), 0);
       this.#add(this.#write(names, room), left > 1 ? random.pick(pauses) : random.pick([20, 300, 1_000, 2_500]));
+    }
+  }
+
+  /** Slow links stretch the writing of a snapshot over several races, and a wiped replica then loads that snapshot. */
+  addReload(): void {
+    const random = this.#random;
+    const [names, room] = [random.pick(rivals), random.pick(rooms)];
+    for (let replica = 0; replica < replicaCount; replica += 1)
+      this.#add({ kind: 'slow', replica, milliseconds: 2_500 }, 0);
+    for (let index = 0; index < 12; index += 1) {
+      if (index === 6) this.#add({ kind: 'wipe', replica: random.below(replicaCount), milliseconds: 5 }, 0);
+      this.#add(this.#write(names, room), index % 2 === 0 ? 0 : 350);
     }
   }
 
@@ -128,8 +140,11 @@ class Drawing {
   }
 }
 
-export function drawChecks(seed: number, episodes = 10): CheckSchedule {
+export function drawChecks(seed: number, bursts = 7): CheckSchedule {
   const drawing = new Drawing(seed);
-  for (let left = episodes; left > 0; left -= 1) drawing.addEpisode();
+  for (let index = 0; index < bursts; index += 1) {
+    if (index === seed % bursts) drawing.addReload();
+    drawing.addBurst();
+  }
   return { seed, steps: drawing.steps };
 }

@@ -68,7 +68,7 @@ export class Operator {
   /** The newest snapshot is then likely to have been written while conditional transactions came. */
   async #nextSnapshot(): Promise<void> {
     const newest = () => this.#site.redis.redis.snapshots.manifest()?.generation.name;
-    const [former, end] = [newest(), this.#world.now + 3_000];
+    const [former, end] = [newest(), this.#world.now + 5_000];
     await this.#world.until(() => newest() !== former || this.#world.now > end);
   }
 

@@ -48,12 +48,12 @@ function stateIn({
 async function openSite(world: World, seed: number, pay: (id: string) => void): Promise<Site> {
   const random = world.randomOf('sizes');
   world.replacements.set(logLimits.recentHistory, { records: random.pick([2, 10, 100_000, 100_000]) });
-  world.replacements.set(snapshotLimits, { snapshotGrowth: random.pick([0.05, 0.3]) });
+  world.replacements.set(snapshotLimits, { snapshotGrowth: random.pick([0.02, 0.1]) });
   const site = await world.openSite({
     collections: defineCollections(formerCollections, { api: { generic: true } }),
     settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret },
     sizes: sizesOf(seed),
-    system: { timing: { snapshotMinimumBytes: 1, chunkDocuments: random.pick([2, 5, 20]), newLogKeepMilliseconds: 0 } },
+    system: { timing: { snapshotMinimumBytes: 1, chunkDocuments: random.pick([2, 4, 8]), newLogKeepMilliseconds: 0 } },
   });
   const upserts = firstRows.map(([collection, row], index) => {
     const fields = Object.entries(row).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
