@@ -27,6 +27,7 @@ import { OpenLiveSource } from './live-source.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
 import { Source, type SourceListener } from './streams.ts';
+import { WatchedGroups } from './watched-groups.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export type ComputationInput = Readonly<Partial<Record<GroupingDefinition['compute'][number]['kind'], string | null>>>;
@@ -69,6 +70,7 @@ export const live = (
 ): Promise<Source<LiveAggregateShape>> => openLiveAggregate(context, checkQuery(args, context), args.after);
 
 /**
+ * @param readsOthers whether the events show other documents, such as those in the keys of groups
  * @throws {BadUserInputError} if `after` is not a token, or there are too many groups @throws {ReplicaBehindError}
  * @throws {PayloadTooLargeError} it would take too much memory, or too many documents match a filter that follows
  * references
@@ -77,6 +79,7 @@ export async function openLiveAggregate(
   context: Pick<Context, 'replica' | 'turns' | 'heap'>,
   query: AggregateQuery,
   after: string | null | undefined,
+  readsOthers = false,
 ): Promise<Source<LiveAggregateShape>> {
   const { replica } = context;
   await waitForAfter(replica, after);
@@ -100,7 +103,9 @@ export async function openLiveAggregate(
       ended,
     });
   };
-  const openSource = ({ next, ended }: SourceListener<LiveAggregateShape>) => {
+  const openSource = (listener: SourceListener<LiveAggregateShape>) => {
+    if (readsOthers) return new WatchedGroups({ replica, open, shape }, listener);
+    const { next, ended } = listener;
     const live = open((event) => next(shape(event, 1)), ended);
     return new OpenLiveSource(shape, live);
   };

@@ -64,15 +64,31 @@ export interface RecordedEvent {
   readonly places: readonly PlacedReads[];
 }
 
-interface WatchedEvent extends LiveEvent {
-  readonly selection: LiveSelection;
+/** The source of events that it must execute itself, to watch what they read. */
+export abstract class EventWatcher {
+  abstract execute<Result extends Outcome>(
+    event: WatchedEvent,
+    execution: EventExecution<Result>,
+    recorded?: (event: RecordedEvent) => void,
+  ): MaybePromise<Result>;
+  /** @returns whether the event may take the result of another subscription's execution */
+  abstract adopt(event: WatchedEvent, recorded: RecordedEvent, isSameVersion: () => boolean): boolean;
+}
+
+export interface WatchedEvent extends LiveEvent<Pick<ResultChange, 'inserted'>> {
+  readonly selection: EventWatcher;
   /** Events are numbered from 1. A first or merged event has the number of the newest. */
   readonly number: number;
 }
 
+interface ListEvent extends WatchedEvent {
+  readonly change: ResultChange;
+  readonly selection: LiveSelection;
+}
+
 /** Some reads of an event's execution. */
 interface Executed {
-  readonly event: WatchedEvent;
+  readonly event: ListEvent;
   readonly version: number;
   readonly placed: readonly PlacedReads[];
   /** Those that no longer hold. */
@@ -81,9 +97,9 @@ interface Executed {
 }
 
 export const isWatched = (event: unknown): event is WatchedEvent =>
-  typeof event === 'object' && event !== null && 'selection' in event && event.selection instanceof LiveSelection;
+  typeof event === 'object' && event !== null && 'selection' in event && event.selection instanceof EventWatcher;
 
-export class LiveSelection implements OpenLiveQuery {
+export class LiveSelection extends EventWatcher implements OpenLiveQuery {
   readonly #options: SelectionOptions;
   readonly #listener: SelectionListener;
   readonly #live: OpenLiveQuery;
@@ -97,6 +113,7 @@ export class LiveSelection implements OpenLiveQuery {
   #isClosed = false;
 
   constructor(options: SelectionOptions, listener: SelectionListener) {
+    super();
     const { replica, heap, query } = options;
     this.#options = options;
     this.#heap = heap;
@@ -181,7 +198,7 @@ export class LiveSelection implements OpenLiveQuery {
 
   /** @throws {TooManySubscriptionsError} */
   execute<Result extends Outcome>(
-    event: WatchedEvent,
+    event: ListEvent,
     execution: EventExecution<Result>,
     recorded?: (event: RecordedEvent) => void,
   ): MaybePromise<Result> {
@@ -223,7 +240,7 @@ export class LiveSelection implements OpenLiveQuery {
   }
 
   /** Takes the reads of another subscription's equal event, unless its own execution would find something else. */
-  adopt(event: WatchedEvent, recorded: RecordedEvent, isSameVersion: () => boolean): boolean {
+  adopt(event: ListEvent, recorded: RecordedEvent, isSameVersion: () => boolean): boolean {
     if (this.#isClosed) return false;
     if (this.#holdsAlready(event, recorded)) return true;
     const { author, version, places } = recorded;
@@ -245,7 +262,7 @@ export class LiveSelection implements OpenLiveQuery {
    * Whether this query has taken these reads for the same event, and nothing has outdated one since. So it is for the
    * first event of each colleague who joins after a write that does not concern the query.
    */
-  #holdsAlready({ number }: WatchedEvent, recorded: RecordedEvent): boolean {
+  #holdsAlready({ number }: ListEvent, recorded: RecordedEvent): boolean {
     if (this.#parts.hasOutdated || this.#isInherited || number !== this.#count) return false;
     return recorded.number === number && recorded.author.deref() === this.#parts.reads;
   }
@@ -374,7 +391,7 @@ export class LiveSelection implements OpenLiveQuery {
     return copy;
   }
 
-  #numbered(event: LiveEvent): LiveEvent | WatchedEvent {
+  #numbered(event: LiveEvent): LiveEvent | ListEvent {
     const { initial, change, token, writes } = event;
     return this.#options.shown ? { initial, change, token, writes, selection: this, number: this.#count } : event;
   }

@@ -21,9 +21,10 @@ export abstract class LiveState {
   abstract everything(): LiveEvent;
   /**
    * Undefined if nothing has changed.
-   * @param showsOther whether the selection shows something else for a document, which may be behind a reference
+   * @param showsOther whether the selection shows something else for a document, which may be behind a
+   * reference. Without an id, whether it does for any.
    */
-  abstract since(former: LiveState | undefined, showsOther: (id: string) => boolean): LiveEvent | undefined;
+  abstract since(former: LiveState | undefined, showsOther: (id?: string) => boolean): LiveEvent | undefined;
 }
 
 export function liveStates(definition: CollectionDefinition) {

@@ -194,7 +194,9 @@ export class Watch {
     const whole = new Execution(reader, this.#memory);
     whole.run(fieldsOf(state.everything()));
     for (const { typed, data } of whole.documents) entryOf(shown, typed.document.id, () => []).push(data);
-    const event = state.since(former?.state, (id) => !sameJson(shown.get(id), former?.shown.get(id)));
+    const differs = (id: string) => !sameJson(shown.get(id), former?.shown.get(id));
+    const anyDiffers = () => shown.size !== former?.shown.size || [...shown.keys()].some(differs);
+    const event = state.since(former?.state, (id) => (id === undefined ? anyDiffers() : differs(id)));
     this.#former = { state, shown };
     if (event === undefined) return this.#last ?? uncovered({});
     const selected = selectedFields(field.info, []);

@@ -1,9 +1,9 @@
 /** Resolvers of a defined collection's aggregates, translated into those of the generic API. */
 
-import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
+import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
 import { comparedPath, innermostKind, sortedPath } from '../../definitions/field-comparison.ts';
-import { shownNames } from '../../definitions/names.ts';
-import { fieldAt, fitsField, hasItems } from '../../definitions/values.ts';
+import { idNameOf, otherName, shownNames } from '../../definitions/names.ts';
+import { fieldAt, fitsField, hasItems, referenceIn } from '../../definitions/values.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Computation, Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
@@ -26,6 +26,7 @@ import type { Info } from '../selection.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
+import { referencedDocument } from './values.ts';
 
 const exactKinds: readonly string[] = ['int64', 'uint64', 'decimal'];
 const numericKinds: readonly string[] = ['int', 'float', 'counter', ...exactKinds];
@@ -149,6 +150,39 @@ export const typedGroups = (groups: readonly Group[], definition: GroupingDefini
 export function keyField(name: string, field: FieldDefinition, { group, definition }: TypedGroup) {
   const value = group.key[definition.groupBy.findIndex(([key]) => key === name)] ?? null;
   return typeof value !== 'object' && fitsField(groupedValue(field), value) ? value : null;
+}
+
+/** A field of the type of a group's key. */
+export interface KeyMember {
+  readonly name: string;
+  readonly deprecated: string | undefined;
+  readonly key: string;
+  readonly field: FieldDefinition;
+  /** Set if it shows the document of this collection, and not its id. */
+  readonly documentOf?: string;
+}
+
+/** A reference has three: `room` and `roomId` show its id, and `roomDocument` its document. The app's names win. */
+export function keyMembers(fields: FieldDefinitions): readonly KeyMember[] {
+  const own = Object.entries(fields).flatMap(([key, field]) =>
+    isGroupable(field) ? shownNames(key, field).map((shown) => ({ ...shown, key, field })) : [],
+  );
+  return own.flatMap((member): readonly KeyMember[] => {
+    const [idName, target] = [idNameOf(member.name, member.field), referenceIn(member.field)?.to];
+    if (idName === undefined || target === undefined) return [member];
+    const wanted = `${member.name}Document`;
+    const name = own.some((other) => other.name === wanted) ? otherName('derived', wanted) : wanted;
+    return [member, { ...member, name: idName }, { ...member, name, documentOf: target }];
+  });
+}
+
+/** A document is null if it does not exist, or if the caller may not see it. */
+export function keyValue({ key, field, documentOf }: KeyMember, group: TypedGroup, context: SharedContext): unknown {
+  const value = keyField(key, field, group);
+  if (documentOf === undefined) return value;
+  const typed = typeof value === 'string' ? referencedDocument(documentOf, value, context) : null;
+  if (typed !== null) context.memory.hold(typed.document);
+  return typed;
 }
 
 /** The numbers that a group has in a field. */

@@ -17,6 +17,7 @@ import { checkName, liveQueryOf } from '../document-names.ts';
 import { asksForTotal, openLiveDocument, openLiveList } from '../live.ts';
 import type { OpenLive } from '../live-selection.ts';
 import { checkSearch } from '../search.ts';
+import { selectsOthers } from '../selection.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { type TypedAggregateArguments, typedAggregates } from './aggregates.ts';
 import type { TypedLiveArguments } from './documents.ts';
@@ -64,6 +65,7 @@ export function typedSubscriptions(definition: CollectionDefinition) {
           readFilter: readFilter && ((find) => addSearch({ filter: readFilter(find) }).filter),
         },
         args.after,
+        selectsOthers(info),
       );
     },
   };

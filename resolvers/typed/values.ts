@@ -50,7 +50,7 @@ export function shownValue(
     case 'attachment':
       return value instanceof AttachmentToken ? attachmentIn(context.reader, value.id, document) : null;
     case 'reference':
-      return typeof value === 'string' ? documentOf(field.to, value, context) : null;
+      return typeof value === 'string' ? referencedDocument(field.to, value, context) : null;
     case 'list':
     case 'setOf': {
       if (!Array.isArray(value)) return null;
@@ -73,7 +73,11 @@ export function shownValue(
 export const shownText = (value: Value | undefined): string | null => (typeof value === 'string' ? value : null);
 
 /** Null if the document does not exist or is incomplete, or if the principal does not see it. */
-function documentOf(collection: string, id: string, { definitions, reader }: SharedContext): TypedDocument | null {
+export function referencedDocument(
+  collection: string,
+  id: string,
+  { definitions, reader }: SharedContext,
+): TypedDocument | null {
   const definition = definitions.get(collection);
   const document = reader.target(collection, id);
   return (definition && typedDocument(definition, document)) ?? null;
@@ -82,7 +86,7 @@ function documentOf(collection: string, id: string, { definitions, reader }: Sha
 function documentsOf(collection: string, ids: readonly Value[], context: SharedContext): (TypedDocument | null)[] {
   context.memory.retainBehindSet(ids.length);
   return ids.map((id) => {
-    const typed = typeof id === 'string' ? documentOf(collection, id, context) : null;
+    const typed = typeof id === 'string' ? referencedDocument(collection, id, context) : null;
     if (typed !== null) context.memory.hold(typed.document);
     return typed;
   });

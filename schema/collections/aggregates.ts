@@ -1,21 +1,26 @@
 /** Adds `notesAggregate` and its types. */
 
+import type { OutputRefShape } from '@pothos/core';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
 import { hasTimes } from '../../resolvers/groups.ts';
+import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import {
   groupedValue,
   isExact,
   isGroupable,
   isNumeric,
+  type KeyMember,
   keyField,
+  keyMembers,
+  keyValue,
   type TypedGroup,
   typedAggregates,
   typedGroups,
 } from '../../resolvers/typed/aggregates.ts';
 import { typedSubscriptions } from '../../resolvers/typed/subscriptions.ts';
 import { type Arguments, resumeArgument } from '../builder/arguments.ts';
-import type { Builder } from '../builder/builder.ts';
+import type { Builder, ObjectFields } from '../builder/builder.ts';
 import { addAggregate, addLiveAggregate, aggregateDescriptions, periodArguments } from '../types/aggregate.ts';
 import { fieldValues } from './document.ts';
 import { fieldDescription } from './field-descriptions.ts';
@@ -85,16 +90,7 @@ function addGroup(builder: Builder, definition: CollectionDefinition, groupable:
           description: 'What the documents of a group have in common; null in fields that are not in `groupBy`.',
           fields: (t) =>
             Object.fromEntries(
-              named(groupable).map(({ name, deprecated, key, field }) => [
-                name,
-                t.field({
-                  type: types.valueType(groupedValue(field)),
-                  nullable: true,
-                  description: fieldDescription(field),
-                  deprecationReason: deprecated,
-                  resolve: (group) => keyField(key, field, group),
-                }),
-              ]),
+              keyMembers(definition.fields).map((member) => [member.name, keyMember(t, member, types)]),
             ),
         });
   return builder.objectRef<TypedGroup>(names.group).implement({
@@ -115,5 +111,26 @@ function addGroup(builder: Builder, definition: CollectionDefinition, groupable:
       ...(key && { key: t.field({ type: key, description: aggregateDescriptions.key, resolve: (group) => group }) }),
       count: t.int({ description: aggregateDescriptions.count, resolve: ({ group }) => group.count }),
     }),
+  });
+}
+
+function keyMember(t: ObjectFields<TypedGroup>, member: KeyMember, types: SharedTypes) {
+  const { field, documentOf, deprecated: deprecationReason } = member;
+  if (documentOf === undefined)
+    return t.field({
+      type: types.valueType(groupedValue(field)),
+      nullable: true,
+      description: fieldDescription(field),
+      deprecationReason,
+      resolve: (group) => keyField(member.key, field, group),
+    });
+  const type: OutputRefShape<unknown> = types.of(documentOf).document;
+  return t.field({
+    type,
+    nullable: true,
+    description: 'The document that the key refers to; null if it does not exist, or if you may not see it.',
+    deprecationReason,
+    extensions: readsOthers,
+    resolve: (group, _args, context, info) => keyValue(member, group, contextAt(context, info)),
   });
 }

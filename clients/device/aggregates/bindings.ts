@@ -9,7 +9,8 @@ import {
   floatOf,
   isExact,
   isNumeric,
-  keyField,
+  keyMembers,
+  keyValue,
   type TypedAggregateArguments,
   type TypedGroup,
   typedAggregates,
@@ -76,7 +77,12 @@ const groupBindings = ({ fields }: LocalDefinition): Bindings => ({
   ),
   key: [
     itself,
-    byShownName(fields, (name, key, field) => ({ [name]: (group: TypedGroup) => keyField(key, field, group) })),
+    Object.fromEntries(
+      keyMembers(fields).map((member): [string, Resolver] => [
+        member.name,
+        (group: TypedGroup, _, context) => keyValue(member, group, context),
+      ]),
+    ),
   ],
   count: ({ group }: TypedGroup) => group.count,
 });

@@ -22,11 +22,13 @@ export class GroupsState extends LiveState {
     return this.#event(true, [...this.#groups.values()], []);
   }
 
-  since(former: LiveState | undefined): LiveEvent | undefined {
+  since(former: LiveState | undefined, showsOther: () => boolean): LiveEvent | undefined {
     if (!(former instanceof GroupsState)) return this.everything();
+    // As at the server, a change of a document in a key counts for all groups.
+    const hasOtherKeys = showsOther();
     const changed = [...this.#groups].flatMap(([name, group]) => {
       const was = former.#groups.get(name);
-      return was?.count === group.count && equalValues(was.values, group.values) ? [] : group;
+      return !hasOtherKeys && was?.count === group.count && equalValues(was.values, group.values) ? [] : group;
     });
     const removed = [...former.#groups].flatMap(([name, group]) => (this.#groups.has(name) ? [] : group));
     return changed.length + removed.length === 0 ? undefined : this.#event(false, changed, removed);
