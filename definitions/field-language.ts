@@ -173,11 +173,15 @@ export const id = <const Given>(
  * One of some names, which become a GraphQL enum.
  * @param name the name of the enum, such as NoteStatus; fields with the same values may share it
  */
-export const enumeration = <const Values extends readonly [string, ...string[]], const Given = unknown>(
-  name: string,
+export const enumeration = <
+  const Values extends readonly [string, ...string[]],
+  const Given = unknown,
+  Name extends string = string,
+>(
+  name: Name,
   values: Values,
   options?: Noted<OptionsOf<Values[number]>, Given>,
-): GroupField<'enumeration', { readonly name: string; readonly values: Values }> &
+): GroupField<'enumeration', { readonly name: Name; readonly values: Values }> &
   RowTraits<IsPresent<Given>, FormerName<Given>> => ({
   kind: 'enumeration',
   name,

@@ -6,6 +6,7 @@
 import type { FieldDefinitions, IfRemoved } from './definitions.ts';
 import type { Migrate } from './document-types.ts';
 import type { BuilderOptions, Extend } from './extension.ts';
+import type { IdName } from './names.ts';
 import type { ResolverMap, TypeDefs } from './own-schema.ts';
 import type { RolesSource } from './roles-language.ts';
 import type { Access, Condition } from './rule-language.ts';
@@ -82,7 +83,7 @@ type IndexedName<Fields> = string extends keyof Fields
   : {
       [Name in keyof Fields & string]: Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
         ? `${Name}.${IndexedName<Inner>}`
-        : Name;
+        : Name | IdName<Name, Fields[Name]>;
     }[keyof Fields & string];
 
 type Combination<Name> = readonly Name[] | { readonly fields: readonly Name[]; readonly ignoreCase?: boolean };

@@ -26,7 +26,8 @@ export type ManifestType =
   /** `isForeign`: the resolvers of the server get values that JSON cannot hold. */
   | { readonly values: ByName<unknown>; readonly isForeign?: true }
   | { readonly members: readonly string[] }
-  | { readonly inputs: ByName<ManifestInput>; readonly isOneOf?: true }
+  /** `firstNames`: by the second name of each reference, its first. */
+  | { readonly inputs: ByName<ManifestInput>; readonly isOneOf?: true; readonly firstNames?: ByName<string> }
   | ManifestObject;
 
 /** How a device resolves a custom field. With neither member, it runs the page's resolver. */

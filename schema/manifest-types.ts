@@ -32,6 +32,7 @@ import {
   serverOnlyType,
 } from '../resolvers/manifest.ts';
 import { scalars } from '../resolvers/scalars.ts';
+import { firstNameOf } from '../resolvers/typed/second-names.ts';
 import { hasSharedResolvers, isCustomField, sharingOf } from './extension.ts';
 import { defaultOf } from './graphql-versions.ts';
 import { isNamespace } from './mutation-fields.ts';
@@ -189,7 +190,14 @@ class TypeList {
       const inputs = byName(Object.values(type.getFields()), (one) =>
         isFilter && this.#isClosed(one.type) ? serverOnlyType : this.#input(one),
       );
-      return { inputs, ...(type.isOneOf && { isOneOf: true }) };
+      const pairs = Object.values(type.getFields()).flatMap((one) =>
+        firstNameOf(one) ? [[one.name, firstNameOf(one)]] : [],
+      );
+      return {
+        inputs,
+        ...(type.isOneOf && { isOneOf: true }),
+        ...(pairs.length > 0 && { firstNames: Object.fromEntries(pairs) }),
+      };
     }
     if (!isInterfaceType(type)) return this.#object(type);
     if (type.name === builtIn('Node')) return { fields: { id: 'ID!' }, is: 'interface' };

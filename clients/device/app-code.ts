@@ -131,7 +131,7 @@ export class AppCall {
     const guarded: Record<string, unknown> = { ...tools, principal: this.#principal(tools) };
     for (const [name, tool] of Object.entries<unknown>(tools)) {
       if (typeof tool !== 'function' || name === 'globalId') continue;
-      const isQuery = name === 'find' || name === 'count';
+      const isQuery = ['find', 'count', 'aggregate'].includes(name);
       guarded[name] = (collection: string, given?: ResolverQuery, options?: object) => {
         // `locate` takes a list of collections, and `fileUrl` none.
         const collections = name === 'fileUrl' ? [] : [collection].flat();

@@ -23,6 +23,7 @@ import { resolverIn } from '../../resolvers/typed/map-members.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 import { withInfo } from '../../resolvers/typed/resolver-info.ts';
+import { firstNamesIn } from '../../resolvers/typed/second-names.ts';
 import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppCall, failureOf } from './app-code.ts';
@@ -124,6 +125,7 @@ function resolverOf(
   const foreign = foreignTypeIn(field);
   const isRequired = isNonNullType(field.type);
   const isList = isListType(getNullableType(field.type));
+  const withFirstNames = firstNamesIn(field.args);
   /** A call has its cost, so only a method, an error and a list get one. */
   const shownProperty = (parent: unknown, key: string, run: (resolve: SharedResolver) => unknown) => {
     const member = propertyOf(parent, key);
@@ -136,7 +138,7 @@ function resolverOf(
     if (context.reader instanceof LocalReader) context.reader.reads.hasAppCode = true;
     const run = (resolve: SharedResolver) =>
       new AppCall(api, context.reader).run(name, field.type, toolsIn(context), (tools) =>
-        resolve(parent, withDoubles(args), tools),
+        resolve(parent, withFirstNames(withDoubles(args)), tools),
       );
     const value = property === undefined ? own && run(own) : shownProperty(parent, property, run);
     if (value == null && isRequired) throw failureOf(name, 'a non-null field has no value', context.reader);

@@ -5,6 +5,7 @@ import { TidelineError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
 import type { Sharing } from '../../resolvers/manifest.ts';
 import { withInfo } from '../../resolvers/typed/resolver-info.ts';
+import { firstNamesIn } from '../../resolvers/typed/second-names.ts';
 import type { SharedResolver, writeTools } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
 import { AppError } from './app-code.ts';
@@ -91,9 +92,9 @@ function customMutation(
   const field = assertObjectType(api.schema.getType(type)).getFields()[name];
   const foreign = field && foreignTypeIn(field);
   const informed = withInfo(own, type, name, 'mutation');
-  const resolve: SharedResolver = (...given) => {
+  const resolve: SharedResolver = (parent, args, tools) => {
     if (foreign) throw foreign;
-    return informed(...given);
+    return informed(parent, firstNamesIn(field?.args ?? [])(args), tools);
   };
   return { resolve, isGuess: sharingOf(api, type, name) === undefined };
 }

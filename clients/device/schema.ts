@@ -121,7 +121,11 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
       return new GraphQLInputObjectType({
         name,
         isOneOf: type.isOneOf,
-        fields: () => mapMembers(type.inputs, inputOf),
+        fields: () =>
+          mapMembers(type.inputs, (input, member) => ({
+            ...inputOf(input),
+            extensions: { secondNameOf: type.firstNames?.[member] },
+          })),
       });
     return typeWithFields(name, type);
   }

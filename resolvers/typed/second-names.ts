@@ -14,7 +14,7 @@ function membersOf({ type }: Member): readonly Member[] {
   return isInputObjectType(named) ? Object.values(named.getFields()) : [];
 }
 
-function firstNameOf({ extensions: { secondNameOf } }: Member): string | undefined {
+export function firstNameOf({ extensions: { secondNameOf } }: Member): string | undefined {
   return typeof secondNameOf === 'string' ? secondNameOf : undefined;
 }
 

@@ -1,6 +1,15 @@
 import { expect, it } from 'vitest';
 import { checkDefinitions } from '../../definitions/check.ts';
-import { collection, counter, defineCollections, map, reference, string } from '../../definitions/language.ts';
+import {
+  collection,
+  counter,
+  defineCollections,
+  enumeration,
+  list,
+  map,
+  reference,
+  string,
+} from '../../definitions/language.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { openApi } from '../schema/api.ts';
 
@@ -100,4 +109,28 @@ it('a custom resolver that does not fit the schema is an error at the start', ()
     },
   );
   expect(() => buildSchema(checkDefinitions(source))).toThrow(/^extend: .*Prodct/s);
+});
+
+it('a custom field names an enumeration of the definitions as its type', async () => {
+  const role = enumeration('Role', ['OWNER', 'CLERK']);
+  const staff = collection('Member', { role, work: map({ days: list(enumeration('Day', ['MON', 'TUE'])) }) });
+  const source = defineCollections(
+    { staff },
+    {
+      extend(builder) {
+        builder.queryFields((t) => ({
+          promoted: t.field({
+            type: 'Role',
+            args: { role: t.arg({ type: 'Role', required: true }), days: t.arg({ type: ['Day'] }) },
+            resolve: (_, { role, days }) => (days?.includes('MON') ? 'OWNER' : role),
+          }),
+          // @ts-expect-error
+          noRole: t.field({ type: 'Role', resolve: () => 'MON' }),
+        }));
+      },
+    },
+  );
+  await using api = await openApi(checkDefinitions(source));
+
+  expect(await api.run('{ promoted(role: CLERK, days: [MON]) }')).toEqual({ promoted: 'OWNER' });
 });

@@ -57,7 +57,7 @@ describe('the option indexes', () => {
     type Options = Exclude<CollectionOptions<typeof fields>, string>;
 
     expectTypeOf<NonNullable<Options['indexes']>[number][number]>().toEqualTypeOf<
-      'shop' | 'title' | 'placedAt' | 'prices' | 'notes' | 'address.city' | 'address.floor'
+      'shop' | 'shopId' | 'title' | 'placedAt' | 'prices' | 'notes' | 'address.city' | 'address.floor'
     >();
     expect(() => withIndexes([['shop', 'address.town']])).toThrow('there is no field address.town');
   });

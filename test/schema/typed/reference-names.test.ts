@@ -8,16 +8,13 @@ const all = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
 const rooms = t.collection('Room', { name: t.string() }, { access: all });
 const fields = { room: t.reference('rooms', { required: true }), spares: t.setOf(t.reference('rooms')), day: t.date() };
 const collections = { rooms, bookings: t.collection('Booking', fields, { access: all }) };
-const app = t.defineCollections(collections, {
-  extend(builder) {
-    builder.queryField('given', (field) =>
-      field.string({
-        args: { inputs: field.arg({ type: ['BookingInput'], required: true }) },
-        resolve: (_, { inputs }) => JSON.stringify(inputs.map((input) => [input, input.roomId])),
-      }),
-    );
-  },
-});
+const given = (_: unknown, { inputs }: { inputs: readonly { roomId?: string }[] }) =>
+  JSON.stringify(inputs.map((input) => [input, input.roomId]));
+const resolvers = { Query: { given }, Mutation: { given } };
+const typeDefs = `
+  extend type Query { given(inputs: [BookingInput!]!): String }
+  extend type Mutation { given(inputs: [BookingInput!]!): String }`;
+const app = t.defineCollections(collections, { typeDefs, resolvers });
 
 describe.each(['server', 'device'] as const)('at the %s', (place) => {
   it('inputs, filters and groups take both names', async () => {
@@ -85,18 +82,27 @@ it('a conflict names the reference, not its id', async () => {
     });
 });
 
-it('a custom resolver gets a generated input with the first name, so the second passes none of its checks', async () => {
-  await using site = await createTestSite({ collections: app });
-  const ask = (inputs: string) => site.user('ann').execute<{ given: string }>(`{ given(inputs: [${inputs}]) }`);
+it.each(['query', 'mutation'])(
+  'a resolver of a %s gets an input with the first name, so the second passes none of its checks',
+  async (operation) => {
+    await using site = await createTestSite({ collections: app });
+    const ann = site.user('ann');
+    const phone = await ann.device({ sync: [], resolvers });
+    await phone.goOffline();
 
-  const { data } = await ask('{ roomId: "red" }, { room: "blue" }');
-
-  expect(JSON.parse(String(data?.given))).toEqual([
-    [{ room: 'red' }, 'red'],
-    [{ room: 'blue' }, 'blue'],
-  ]);
-  expect((await ask('{ room: "a", roomId: "b" }')).errors?.[0]?.message).toMatch(/^inputs.0.roomId: is the same field/);
-});
+    for (const asker of [ann, phone]) {
+      const ask = (inputs: string) => asker.execute(`${operation} { given(inputs: [${inputs}]) }`);
+      const { data } = await ask('{ roomId: "red" }, { room: "blue" }');
+      expect(JSON.parse(Object(data).given)).toEqual([
+        [{ room: 'red' }, 'red'],
+        [{ room: 'blue' }, 'blue'],
+      ]);
+      expect((await ask('{ room: "a", roomId: "b" }')).errors?.[0]?.message).toMatch(
+        /^inputs.0.roomId: is the same field/,
+      );
+    }
+  },
+);
 
 describe('definitions', () => {
   const checked = (options: object) =>
@@ -115,6 +121,18 @@ describe('definitions', () => {
 
     expect(JSON.stringify(second)).toBe(JSON.stringify(first));
     expect(second?.unique).toEqual([[['room'], ['day']]]);
+  });
+
+  it('pass the type check with the second name', () => {
+    const bookings = t.collection('Booking', fields, {
+      indexes: [['roomId', 'day']],
+      unique: [['roomId', 'day']],
+      access: {
+        update: t.signedIn({ room: { eq: 'red' }, sparesIds: { contains: 'red' } }, { only: { set: ['roomId'] } }),
+      },
+    });
+
+    expect(checkDefinitions({ rooms, bookings }).get('bookings')?.unique).toEqual([[['room'], ['day']]]);
   });
 
   it('may not have a reference twice in an index or a key', () => {
