@@ -15,7 +15,7 @@ it('Each unknown option of a collection is refused, with the nearest known name 
     refusal(
       'collection "notes": beforecommit is not an option of a collection: did you mean beforeCommit?',
       'collection "notes": acess is not an option of a collection: did you mean access?',
-      'collection "notes": ttl is not an option of a collection: choose from description, plural, indexes, search, unique, strict, ifRemoved, api, access, beforeCommit, migrate',
+      'collection "notes": ttl is not an option of a collection: choose from description, plural, indexes, search, unique, strict, ifRemoved, api, access, beforeCommit, merges, migrate',
     ),
   );
 });

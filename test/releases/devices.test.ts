@@ -139,7 +139,9 @@ describe.each(['released', 'present'] as const)('the %s client', (ofClient) => {
   });
 
   it.each(crossings)('begins a load at the %s server, and ends it at the %s server', async (first, second) => {
-    const tracker = await openTracker(release, first);
+    // A site that the present server has begun is in a format that the released one does not read.
+    const tracker = await openTracker(release, 'released');
+    if (first === 'present') await tracker.deploy(first);
     const { client } = tracker.openTab(ofClient);
     await loadPartly(tracker.device, client);
 
