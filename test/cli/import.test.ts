@@ -4,6 +4,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -181,6 +182,23 @@ describe('import', () => {
     expect(code).toBe(130);
     const command = `npx tideline import 'it'\\''s' ${path} --id _id --url ${url} --from 1`;
     expect(stderr).toContain(`not finished: continue from line 1 with\n  ${command}\n`);
+  });
+
+  it("ends at an app's own code that any request gets, and blames no line", async () => {
+    const path = await file('closed.ndjson', [{ _id: 'a' }, { _id: 'b' }]);
+    const closed = JSON.stringify({ errors: [{ message: 'No imports today', extensions: { code: 'CLOSED' } }] });
+    await using gateway = createServer(async (request, response) => {
+      const body = await textOf(request);
+      const passed = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+      response.end(body.includes('upsertMany') ? closed : await (await fetch(`${server.url}/graphql`, passed)).text());
+    }).listen(0, '127.0.0.1');
+    await once(gateway, 'listening');
+
+    const url = `http://127.0.0.1:${Object(gateway.address()).port}`;
+    const { code, stdout, stderr } = await runCommand(importing, 'closed', path, '--url', url);
+
+    expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringContaining('0 rejected') });
+    expect(stderr).toContain('CLOSED: No imports today\nnot finished');
   });
 
   it('reports an invalid address', async () => {
