@@ -23,5 +23,10 @@ export interface Checks {
   readDocument(collection: string, id: string): void;
   /** A top-level field of a document that the run has read or written. A value that the run has set is no check. */
   readField(document: StoredDocument, key: string): void;
+  /**
+   * Like `readField`, for a `beforeCommit` that validates its own document. The value must hold, but that is no check
+   * of other writes, so a backdated one merges as ever.
+   */
+  validateField(document: StoredDocument, key: string): void;
   readQuery(query: CheckedQuery): void;
 }

@@ -105,7 +105,14 @@ class TrialWriter extends GuardedWriter {
 export class SampleDocuments implements DocumentWriter {
   readonly isEarlier = false;
   readonly time = 0;
-  readonly checks: Checks = { isChecked: false, reader: this, readDocument() {}, readField() {}, readQuery() {} };
+  readonly checks: Checks = {
+    isChecked: false,
+    reader: this,
+    readDocument() {},
+    readField() {},
+    validateField() {},
+    readQuery() {},
+  };
   readonly #byCollection = new Map<string, Map<string, StoredDocument>>();
 
   add(collection: string, id: string, fields: ValueObject, isCounter: CounterPaths): void {

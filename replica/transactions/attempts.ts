@@ -7,6 +7,7 @@ import { transactionLimits } from '../../common/limits/transactions.ts';
 import { encodeDelta } from '../codec/delta-codec.ts';
 import type { CounterGuard } from '../counter-guard.ts';
 import type { HybridClock } from '../crdt/clock.ts';
+import { isCounterCondition } from '../crdt/counter-conditions.ts';
 import type { Condition } from '../crdt/delta.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import { atOnce, type Steps } from '../environment/turns.ts';
@@ -22,9 +23,10 @@ import { type Attempt, type Commit, outdated, type Ran, type Sent, type Wait } f
 import type { CommitQueue } from './commit-queue.ts';
 import { GuardedCommit } from './guarded-commit.ts';
 import { LoggedState } from './logged-state.ts';
-import { type Beside, PrivateView, type RunOptions } from './private-view.ts';
+import { PrivateView, type RunOptions } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
 import { type FirstRun, firstRunOf, type RequestTransaction, runAgain } from './requests.ts';
+import type { Beside } from './run-basis.ts';
 import type { SiteOrder } from './site-order.ts';
 import { type WritingSite, writesOf } from './site-writes.ts';
 
@@ -71,7 +73,7 @@ export class Attempts {
     return {
       view,
       isCurrent: () => version === this.#version,
-      confirmFailure: () => (view.hasBuiltOn ? this.#confirm(voidCount) : undefined),
+      confirmFailure: () => (view.basis.hasBuiltOn ? this.#confirm(voidCount) : undefined),
       close: () => base.close(),
     };
   }
@@ -96,9 +98,9 @@ export class Attempts {
     yield* view.end();
     yield* this.guardOf(transaction)?.judge(view) ?? [];
     yield* view.judged(check);
-    if (view.isConditional || view.isChecked) order.checkAttached();
+    if (view.basis.isConditional || view.hasReads) order.checkAttached();
     const ran = { view, results, origin: view.origin, context: this.#contextOf(view.origin), head: state.prefix.head };
-    yield* this.#staged({ transaction, conditions: view.conditions() }, ran);
+    yield* this.#staged({ transaction, conditions: view.basis.conditions() }, ran);
   }
 
   /** What the log brings meanwhile is concurrent with the transaction, as if it had come just after the commit. */
@@ -129,9 +131,9 @@ export class Attempts {
   /** Takes the conditions of the first run, unless they are there only because that run has seen undecided writes. */
   *#announce(commit: Commit): Steps<void> {
     const { view } = commit.transaction;
-    const conditions = commit.guard ? yield* this.#paced(view, commit.guard.announce()) : view.conditions();
-    commit.conditions = view.hasBuiltOn ? conditions?.filter((condition) => !('seen' in condition)) : conditions;
-    if (view.hasBuiltOn && commit.conditions?.length === 0) commit.conditions = undefined;
+    const conditions = commit.guard ? yield* this.#paced(view, commit.guard.announce()) : view.basis.conditions();
+    const own = view.basis.hasBuiltOn ? conditions?.filter(isCounterCondition) : conditions;
+    commit.conditions = own?.length ? own : undefined;
   }
 
   #waitBeforeRun(commit: Commit): Wait | undefined {
@@ -166,9 +168,9 @@ export class Attempts {
   }
 
   #viewForRerun(commit: Commit, base: OpenView): PrivateView {
-    const { transaction, conditions, isChecked, guard } = commit;
-    const origin = this.#originFor(conditions !== undefined || (isChecked && !commit.hasRun));
-    const buildsOn = isChecked ? 'all' : 'required';
+    const { transaction, conditions, hasReads, isChecked, guard } = commit;
+    const origin = this.#originFor(conditions !== undefined || (hasReads && !commit.hasRun));
+    const buildsOn = hasReads ? 'all' : 'required';
     const { earlier, firstTime } = transaction;
     const view = this.#viewOf(base, { origin, earlier, buildsOn, wasChecked: isChecked, firstTime });
     guard?.buildOnDecrements(view, base, conditions);
@@ -187,11 +189,10 @@ export class Attempts {
     const judging = view.judged(commit.check);
     if (this.#isLarge(view)) yield* judging;
     else atOnce(judging);
-    commit.isChecked ||= view.isChecked;
-    if (view.mayHideCheckedWrite) return outdated;
+    if (hasLearntOfChecks(commit, view)) return outdated;
     // While a replica of the previous release runs, the log cannot take checks, and they hold at this replica only.
-    const checks = view.isChecked ? format.ask(checksFormat) : 'blocked';
-    commit.conditions = checks === 'written' ? this.#withChecks(view, commit) : view.conditions();
+    const checks = view.hasReads ? format.ask(checksFormat) : 'blocked';
+    commit.conditions = checks === 'written' ? this.#withChecks(view, commit) : view.basis.conditions();
     if (checks === 'coming') return order.waitToStage([]) ?? { kind: 'format' };
     const origin = this.#originFor(commit.conditions !== undefined);
     if (origin !== view.origin) {
@@ -204,29 +205,28 @@ export class Attempts {
 
   #withChecks(view: PrivateView, { wasVoid }: Commit): readonly Condition[] {
     const { conditions, hasMissed } = conditionsOfChecks(view.ended, this.#options.state, wasVoid);
-    view.hasMissed ||= hasMissed;
-    return [...(view.conditions() ?? []), ...conditions];
+    view.basis.hasMissed ||= hasMissed;
+    return [...(view.basis.conditions() ?? []), ...conditions];
   }
 
   #waitAfterRun({ conditions }: Commit, view: PrivateView, staged: StagedTransaction | undefined): Wait | undefined {
     // A run that missed an undecided write, or saw one and wrote nothing, has no condition that the log could test.
-    const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
+    const isInDoubt = view.basis.hasMissed || (view.basis.hasBuiltOn && staged === undefined);
     const wait = (conditions && this.#options.order.waitToStage(conditions)) ?? (isInDoubt && this.#decisions());
     return wait || (view.errand && { kind: 'errand', errand: view.errand });
   }
 
   /** @throws the run's error, unless another run may succeed */
   #afterFailure(commit: Commit, view: PrivateView, error: unknown): Attempt {
-    commit.isChecked ||= view.isChecked;
-    if (view.mayHideCheckedWrite) return outdated;
+    if (hasLearntOfChecks(commit, view)) return outdated;
     if (error instanceof UnbuiltIndexError && this.#logged.willHave(error.index)) {
       commit.unbuilt = error;
-      commit.conditions = view.conditions();
+      commit.conditions = view.basis.conditions();
       return outdated;
     }
-    const wait = view.hasMissed || view.hasBuiltOn ? this.#decisions() : undefined;
+    const wait = view.basis.hasMissed || view.basis.hasBuiltOn ? this.#decisions() : undefined;
     if (wait) return wait;
-    if (view.hasBuiltOn) this.#options.order.checkAttached();
+    if (view.basis.hasBuiltOn) this.#options.order.checkAttached();
     throw error;
   }
 
@@ -310,4 +310,15 @@ export class Attempts {
     const { state, queue, origin, lastNumber } = this.#options;
     return Math.max(lastNumber, queue.lastNumber, state.prefix.origins.get(origin) ?? 0) + 1;
   }
+}
+
+/**
+ * A run finds out only on its way that it has checks, a `beforeCommit`'s even at its end.
+ * @returns whether one that knows this from the start would write otherwise, or would not have to wait
+ */
+function hasLearntOfChecks(commit: Commit, view: PrivateView): boolean {
+  const couldBuildOn = view.hasReads && view.basis.hasMissed && !view.basis.buildsOnAll;
+  commit.hasReads ||= view.hasReads;
+  commit.isChecked ||= view.isChecked;
+  return couldBuildOn || view.mayHideCheckedWrite;
 }

@@ -57,7 +57,9 @@ export interface Commit {
   /** Those of the last run. */
   conditions: readonly Condition[] | undefined;
   hasRun: boolean;
-  /** Whether a run has made a check. */
+  /** Whether a run had reads that must hold. */
+  hasReads: boolean;
+  /** Whether a run was checked, so that all writes must show (C61). */
   isChecked: boolean;
   /** Whether the log has voided a run. */
   wasVoid: boolean;

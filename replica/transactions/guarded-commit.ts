@@ -35,7 +35,7 @@ export class GuardedCommit {
   *announce(): Steps<readonly Condition[] | undefined> {
     const { view } = this.#transaction;
     yield* this.#guard.announce(yield* this.#runOf(view));
-    return view.conditions();
+    return view.basis.conditions();
   }
 
   /**
@@ -53,7 +53,7 @@ export class GuardedCommit {
       if (decrement === undefined) continue;
       const state = undecided.replayedOver(name, base.former(name.collection, name.id).state, prefix.ancestry);
       countersOf(view).buildOn(name, { state, hidden: false, decrement });
-      view.hasBuiltOn = true;
+      view.basis.hasBuiltOn = true;
     }
   }
 
@@ -89,6 +89,6 @@ function requireMinimums(view: PrivateView, document: DraftedDocument, minimums:
 }
 
 function countersOf(view: PrivateView): CounterRun {
-  view.counters ??= new CounterRun();
-  return view.counters;
+  view.basis.counters ??= new CounterRun();
+  return view.basis.counters;
 }

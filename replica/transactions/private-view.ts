@@ -2,8 +2,7 @@
 
 import { DocumentNotFoundError, PreconditionFailedError } from '../../common/errors.ts';
 import type { DraftedDocument } from '../counter-guard.ts';
-import { seenState } from '../crdt/conditions.ts';
-import type { Condition, DocumentOperations, Intent } from '../crdt/delta.ts';
+import type { DocumentOperations, Intent } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { updateOverImplied } from '../crdt/implied-sets.ts';
 import { SeenPart } from '../crdt/seen-part.ts';
@@ -23,8 +22,7 @@ import { allIn, ifMatch, matchesAmong } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
-import type { Undecided } from '../state/undecided.ts';
-import { type FormerState, type OpenView, shown } from '../state/views.ts';
+import { type OpenView, shown } from '../state/views.ts';
 import type { CommitCheck, CounterPaths, DocumentWriter, RemoveOptions, Undoing } from '../transaction.ts';
 import { removedAndUpserted } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
@@ -32,18 +30,11 @@ import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import type { EndedRun } from './check-conditions.ts';
 import type { ClientSight } from './client-sight.ts';
-import type { CounterRun } from './counter-run.ts';
 import { type Draft, Drafts, namesOwnOrigin, undoNotAlone } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
+import { type Beside, RunBasis } from './run-basis.ts';
 import { RunChecks } from './run-checks.ts';
 import { RunNotes } from './run-notes.ts';
-
-/** This replica's undecided transactions. */
-export interface Beside {
-  readonly undecided: Undecided;
-  /** In which documents a run sees their writes: in none, in those that it requires, or in all that it reads by id. */
-  readonly buildsOn: 'none' | 'required' | 'all';
-}
 
 export interface RunOptions {
   /** Undefined if nothing is undecided. */
@@ -58,6 +49,7 @@ export interface RunOptions {
 }
 
 export class PrivateView extends RunNotes implements DocumentWriter {
+  readonly basis: RunBasis;
   readonly #base: OpenView;
   #writer: Writer;
   readonly #drafts = new Drafts();
@@ -65,12 +57,6 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   #evictions: DocumentMap<Eviction> | undefined;
   /** Within `atomically`: what takes back each write. */
   #undos: (() => void)[] | undefined;
-  /** The documents of its conditions, as it found them. */
-  #required: DocumentMap<FormerState> | undefined;
-  /** Undefined unless the transaction lowers a counter that has a minimum. */
-  counters: CounterRun | undefined;
-  /** Undefined if nothing was undecided when it was opened. */
-  readonly #beside: Beside | undefined;
   readonly #logged: LoggedState | undefined;
   /** Undefined for an ordinary transaction. */
   sight: ClientSight | undefined;
@@ -80,14 +66,6 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   readonly #firstTime: Time | undefined;
   /** Whether it has written to a document of which its client had not seen all. */
   #hasWrittenUnseen = false;
-  /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
-  hasMissed = false;
-  /** Whether it has seen an undecided write. */
-  hasBuiltOn = false;
-  /** The document that was last read from the base: requests read the one that they write several times. */
-  #lastCollection: string | undefined;
-  #lastId: string | undefined;
-  #lastFormer: FormerState = { state: undefined, hidden: false };
 
   /** @param name the origin, number and time that the transaction gets, unless another one is committed first */
   constructor(
@@ -100,7 +78,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     this.#firstTime = firstTime;
     this.sight = sight;
     this.#logged = logged;
-    this.#beside = beside;
+    this.basis = new RunBasis(base, beside, (collection, id) => this.sight?.noteRead(collection, id));
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
     const earlier = sight?.earlierAt(name.time);
@@ -114,9 +92,9 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     return this.#checks;
   }
 
-  /** Whether it sees every undecided write in the documents that it reads by id. */
-  get buildsOnAll(): boolean {
-    return this.#beside === undefined || this.#beside.buildsOn === 'all';
+  /** Whether an app's code has read something that must still be true at the commit. */
+  get hasReads(): boolean {
+    return this.#checks?.hasReads ?? this.#wasChecked;
   }
 
   get isChecked(): boolean {
@@ -135,10 +113,10 @@ export class PrivateView extends RunNotes implements DocumentWriter {
       index: (collection, path) => this.#indexes.index(collection, path),
     });
     const draftOf = (collection: string, id: string) => this.#drafts.get(collection, id)?.draft;
-    return new RunChecks(
-      { reader, draftOf, buildOn: (collection, id) => this.#buildOn(collection, id) },
-      this.#wasChecked,
-    );
+    const buildOn = (collection: string, id: string) => {
+      if (!this.#drafts.has(collection, id)) this.basis.buildOn(collection, id);
+    };
+    return new RunChecks({ reader, draftOf, buildOn }, this.#wasChecked);
   }
 
   /** Call it after the last read and write. */
@@ -149,7 +127,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
       written: this.#drafts.operations(),
       changedIds: (collection) => base.changedIds(collection),
       stagedState: (collection, id) => base.former(collection, id).state,
-      formerState: (collection, id) => this.#former(collection, id).state,
+      formerState: (collection, id) => (this.basis.pinned(collection, id) ?? base.former(collection, id)).state,
     };
   }
 
@@ -194,49 +172,18 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   require(collection: string, id: string): void {
-    this.#required ??= new DocumentMap();
-    if (this.#required.has(collection, id)) return;
-    const buildsOn = this.#mayBuildOn(collection, id) && !this.counters?.formerOf(collection, id);
-    const former = buildsOn
-      ? { state: this.#beside?.undecided.outcome(collection, id), hidden: false }
-      : this.#former(collection, id);
-    if (buildsOn) this.sight?.noteRead(collection, id);
-    this.hasBuiltOn ||= buildsOn;
-    this.#required.set(collection, id, former);
-  }
-
-  /** Without this, each of many checks of one document would wait for the log's answer to the one before it. */
-  #buildOn(collection: string, id: string): void {
-    if (this.#mayBuildOn(collection, id) && !this.#drafts.has(collection, id)) this.require(collection, id);
-  }
-
-  #mayBuildOn(collection: string, id: string): boolean {
-    return (
-      this.#beside !== undefined && this.#beside.buildsOn !== 'none' && this.#beside.undecided.writes(collection, id)
-    );
+    this.basis.require(collection, id);
   }
 
   requireUnchanged(collection: string, id: string, token: Token): void {
     this.require(collection, id);
-    const { state } = this.#former(collection, id);
+    const { state } = this.basis.former(collection, id);
     const isUnchanged = state !== undefined && this.#logged?.isLastUpTo({ collection, id }, state.lastWriter, token);
     if (!isUnchanged) throw new PreconditionFailedError(collection, id);
   }
 
   decides(document: StoredDocument, paths: readonly Path[]): boolean {
     return this.#logged?.decides(document, paths) ?? true;
-  }
-
-  get isConditional(): boolean {
-    return (this.#required ?? this.counters) !== undefined;
-  }
-
-  /** Undefined for an ordinary transaction. */
-  conditions(): readonly Condition[] | undefined {
-    if (!this.isConditional) return undefined;
-    const required = Array.from(this.#required ?? []);
-    const unchanged = required.map(([collection, id, { state }]) => ({ collection, id, seen: seenState(state) }));
-    return [...unchanged, ...(this.counters?.conditions ?? [])];
   }
 
   /** The state over which it writes a document. */
@@ -274,7 +221,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   hasUnseen(collection: string, id: string, paths: readonly Path[]): boolean {
-    return this.sight?.hasUnseen(collection, id, this.#former(collection, id), paths) ?? false;
+    return this.sight?.hasUnseen(collection, id, this.basis.former(collection, id), paths) ?? false;
   }
 
   beginUndo({ undoes, earlier }: Undoing): () => void {
@@ -312,21 +259,21 @@ export class PrivateView extends RunNotes implements DocumentWriter {
 
   get(collection: string, id: string): StoredDocument | undefined {
     const draft = this.#drafts.get(collection, id);
-    if (!draft) return shown(collection, id, this.#former(collection, id), this.#base.implied);
+    if (!draft) return shown(collection, id, this.basis.former(collection, id), this.#base.implied);
     const { state } = draft.draft;
     return this.#base.implied.document(collection, id, state);
   }
 
   stored(collection: string, id: string): StoredDocument | undefined {
     const draft = this.#drafts.get(collection, id);
-    const state = draft ? draft.draft.state : this.#former(collection, id).state;
+    const state = draft ? draft.draft.state : this.basis.former(collection, id).state;
     return this.#base.implied.document(collection, id, state);
   }
 
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
-    if (this.#drafts.has(collection, id) || this.#pinned(collection, id))
+    if (this.#drafts.has(collection, id) || this.basis.pinned(collection, id))
       return ifMatch(this.get(collection, id), selection);
-    this.#noteRead(collection, id);
+    this.basis.noteRead(collection, id);
     return this.#base.select(collection, id, selection);
   }
 
@@ -335,7 +282,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
-    this.#noteQuery(collection);
+    this.basis.noteQuery(collection);
     return this.#scan(collection, selection);
   }
 
@@ -355,7 +302,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   count(collection: string): number {
-    this.#noteQuery(collection);
+    this.basis.noteQuery(collection);
     return this.#indexes.count(collection);
   }
 
@@ -364,7 +311,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
-    this.#noteQuery(collection);
+    this.basis.noteQuery(collection);
     return this.#indexes.index(collection, path);
   }
 
@@ -384,33 +331,6 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     this.#base.noteQuery(how, note);
   }
 
-  #noteRead(collection: string, id: string): void {
-    this.sight?.noteRead(collection, id);
-    if (this.#beside?.undecided.writes(collection, id)) this.hasMissed = true;
-  }
-
-  #noteQuery(collection: string): void {
-    if (this.#beside?.undecided.writesIn(collection)) this.hasMissed = true;
-  }
-
-  /** The document as the conditions of this run have it, which may be with undecided writes. */
-  #pinned(collection: string, id: string): FormerState | undefined {
-    return this.#required?.get(collection, id) ?? this.counters?.formerOf(collection, id);
-  }
-
-  #former(collection: string, id: string): FormerState {
-    if (this.#beside?.buildsOn === 'all' && !this.#pinned(collection, id)) this.#buildOn(collection, id);
-    const pinned = this.#pinned(collection, id);
-    if (pinned) return pinned;
-    if (id !== this.#lastId || collection !== this.#lastCollection) {
-      this.#noteRead(collection, id);
-      this.#lastFormer = this.#base.former(collection, id);
-      this.#lastCollection = collection;
-      this.#lastId = id;
-    }
-    return this.#lastFormer;
-  }
-
   /** The draft of a document that is about to be written. */
   #draft(collection: string, id: string): Draft {
     this.#drafts.checkOpen(collection);
@@ -425,7 +345,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   #newDraft(collection: string, id: string): Draft {
-    const former = this.#former(collection, id);
+    const former = this.basis.former(collection, id);
     this.#drafts.countDocument(collection, former.state);
     const sight = this.sight && !isSystemCollection(collection) ? this.sight.of(collection, id, former) : undefined;
     const made: Draft = {
@@ -455,7 +375,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     defaults?: ValueObject,
   ): StoredDocument {
     // Ask before `#draft`, which makes the document visible.
-    const hidden = !this.#drafts.has(collection, id) && this.#former(collection, id).hidden;
+    const hidden = !this.#drafts.has(collection, id) && this.basis.former(collection, id).hidden;
     const draft = this.#draft(collection, id);
     if (draft.removed) throw removedAndUpserted(collection, id);
     draft.upserted = true;

@@ -91,7 +91,7 @@ export class RequestTransaction implements Transaction {
   /** Whether the first run can be committed as it is. */
   get isCurrent(): boolean {
     const { view } = this;
-    return !this.#hasLeftReads && !view.hasMissed && !view.hasBuiltOn && this.#first.isCurrent();
+    return !this.#hasLeftReads && !view.basis.hasMissed && !view.basis.hasBuiltOn && this.#first.isCurrent();
   }
 
   /** The time that later runs show. @see Transaction.refresh */
@@ -121,7 +121,7 @@ export class RequestTransaction implements Transaction {
     this.#checkOpen();
     this.#keepsTime = true;
     const former = this.#first;
-    if (this.#requests.length > 0 || (former.isCurrent() && former.view.buildsOnAll)) return;
+    if (this.#requests.length > 0 || (former.isCurrent() && former.view.basis.buildsOnAll)) return;
     const first = this.#options.open(former.view);
     this.#hasLeftReads = this.#verifications !== undefined;
     // A query of the former view may have paused, so that view stays open.
@@ -231,7 +231,7 @@ export function* runAgain(transaction: RequestTransaction, view: PrivateView, ba
   } catch (error) {
     if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
     // A conditional write gets the error of the run on the newer state, such as a value that is taken (C2).
-    if (view.isConditional || view.isChecked || transaction.view.isConditional) throw error;
+    if (view.basis.isConditional || view.hasReads || transaction.view.basis.isConditional) throw error;
     throw new TransactionConflictError(
       `what this operation read has changed meanwhile (${error.message}): send it again`,
       { cause: error },

@@ -27,16 +27,16 @@ export const noReads = (): CollectionReads => ({ ids: new Set(), keys: new Set()
 export class RunChecks implements Checks {
   readonly byCollection = new Map<string, CollectionReads>();
   readonly #run: CheckedRun;
-  readonly #wasChecked: boolean;
+  isChecked: boolean;
 
   /** @param wasChecked whether an earlier run of the transaction has made a check */
   constructor(run: CheckedRun, wasChecked: boolean) {
     this.#run = run;
-    this.#wasChecked = wasChecked;
+    this.isChecked = wasChecked;
   }
 
-  get isChecked(): boolean {
-    return this.#wasChecked || this.byCollection.size > 0;
+  get hasReads(): boolean {
+    return this.isChecked || this.byCollection.size > 0;
   }
 
   get reader(): DocumentReader {
@@ -44,16 +44,25 @@ export class RunChecks implements Checks {
   }
 
   readDocument(collection: string, id: string): void {
+    this.isChecked = true;
     this.#readsOf(collection).ids.add(id);
     this.#run.buildOn(collection, id);
   }
 
   readField(document: StoredDocument, key: string): void {
+    if (this.validateField(document, key)) this.isChecked = true;
+  }
+
+  /** @returns false if the value is the run's own */
+  validateField(document: StoredDocument, key: string): boolean {
     const draft = this.#run.draftOf(document.collection, document.id);
-    if (!(draft && hasSet(draft, document, key))) this.#readsOf(document.collection).keys.add(key);
+    if (draft && hasSet(draft, document, key)) return false;
+    this.#readsOf(document.collection).keys.add(key);
+    return true;
   }
 
   readQuery(query: CheckedQuery): void {
+    this.isChecked = true;
     this.#readsOf(query.collection).queries.push(query);
   }
 

@@ -93,6 +93,7 @@ export class Transactions {
       guard: this.#attempts.guardOf(transaction),
       conditions: undefined,
       hasRun: false,
+      hasReads: transaction.view.hasReads,
       isChecked: transaction.view.isChecked,
       wasVoid: false,
     };

@@ -8,6 +8,7 @@ import type { Principal } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
+import type { Checks } from '../../replica/checks.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { CommitCheck, DocumentChange } from '../../replica/transaction.ts';
@@ -76,21 +77,23 @@ function judge(outcome: Outcome, definition: CollectionDefinition, context: Shar
     const named = idNamedBy(name, id, (_, one) => lookUp(name, one) !== undefined);
     return shown(lookUp(name, named), onFieldRead);
   };
+  const ofOwnFields = definition.merges ? undefined : ownFieldObserver(run.checks, before === undefined);
   const refusal = definition.beforeCommit?.({
     ...readerIn(context),
     get,
     principal,
-    before: shown(before, onFieldRead),
-    after: shown(after, before ? onFieldRead : onFieldRead && onlyCounters(onFieldRead)),
+    before: shown(before, ofOwnFields),
+    after: shown(after, ofOwnFields),
   });
   if (refusal !== undefined) throw errorFor(refusal, definition);
 }
 
-/** All values of a new document are the mutation's own. Only a counter adds up with a concurrent creation. */
-const onlyCounters =
-  (observer: FieldObserver): FieldObserver =>
-  (typed, key) => {
-    if (typed.definition.fields[key]?.kind === 'counter') observer(typed, key);
+/** All values of a new document are the mutation's own, except that a counter adds up with a concurrent creation. */
+const ownFieldObserver =
+  (checks: Checks, isNew: boolean): FieldObserver =>
+  ({ definition, document }, key) => {
+    if (definition.fields[key]?.kind === 'counter') checks.readField(document, key);
+    else if (!isNew && key !== '_id') checks.validateField(document, key);
   };
 
 /** @param refusal what the custom check returned */

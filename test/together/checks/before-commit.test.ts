@@ -40,6 +40,11 @@ const definitionsWith = (merges?: boolean) =>
         { title: string(), stock: counter() },
         { access, beforeCommit: ({ after }) => (after && after.stock < 0 ? taken : undefined) },
       ),
+      trips: collection(
+        'Trip',
+        { from: int(), to: int(), name: string() },
+        { access, beforeCommit: ({ after }) => (after && Number(after.from) > Number(after.to) ? taken : undefined) },
+      ),
       notes: collection(
         'Note',
         { text: string(), tag: string() },
@@ -65,6 +70,19 @@ it('count, aggregate and a counter hold against rivals at another replica', asyn
     ok: 2,
     TAKEN: 4,
   });
+});
+
+it('a rule between two fields holds against edits of each at two replicas, and an old edit still loses to a newer', async () => {
+  const site = await openHotel({ collections: definitionsWith() });
+  const edit = (fields: string) => `updateTrip(id: "t", set: { ${fields} }) { __typename }`;
+  await write(site.at(0), 'createTrip(trip: { _id: "t", from: 1, to: 9, name: "newer" }) { __typename }');
+  await settled();
+
+  const outcomes = await Promise.all([write(site.at(0), edit('from: 6')), write(site.at(1), edit('to: 4'))]);
+  await write(site.at(0), edit('name: "older"'), { causality: { basedOn: '', writtenAt: 1e12 } });
+
+  expect(outcomes.toSorted()).toEqual(['TAKEN', 'ok']);
+  expect(await read(site.at(0), 'trip(id: "t") { name }')).toEqual({ trip: { name: 'newer' } });
 });
 
 it('sees the documents that the rules hide from the writer, and all writes of the operation', async () => {
