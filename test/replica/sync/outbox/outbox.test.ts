@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { logLimits } from '../../../../common/limits/log.ts';
-import { baseFormat, firstFormat } from '../../../../replica/log/formats.ts';
+import { baseFormat, firstFormat, readableFormats } from '../../../../replica/log/formats.ts';
 import { Inside, TestJournal, TestSite, write } from '../inside.ts';
 
 const me = 'a.aaaaaaaa';
@@ -109,12 +109,12 @@ describe('an outbox that is attached', () => {
   it('sends no write in a format that its version does not read', async () => {
     const site = new TestSite();
     const inside = new Inside(site, { journal: new TestJournal() }).open();
-    site.redis.format = baseFormat + 1;
+    site.redis.format = readableFormats[1] + 1;
     expect(await inside.push(write(me, 1))).toBe('shown');
     expect([site.contents, inside.unsent.journaledCount]).toEqual([[], 1]);
     site.timers.advance(100);
     await expect.poll(() => inside.link.kind).toBe('blocked');
-    expect(inside.found).toEqual([expect.stringContaining(`the site is of format ${baseFormat + 1}`)]);
+    expect(inside.found).toEqual([expect.stringContaining(`the site is of format ${readableFormats[1] + 1}`)]);
   });
 
   it('reports an unknown outcome for a write whose answer was lost if there is no journal', async () => {
