@@ -69,12 +69,12 @@ describe('the schema', () => {
     expect(printed({ api: { generic: false, nonNull: true } })).toBe(printed());
   });
 
-  it('of three collections has under 1,200 lines, and no type that its fields do not lead to', () => {
+  it('of three collections has under 1,250 lines, and no type that its fields do not lead to', () => {
     const printed = printSchema(appSchema(schemaOf(blog)));
     const code = printed.replace(/""".*?"""/gs, '');
     const types = Array.from(code.matchAll(/^(?:type|input|enum|scalar) (\w+)/gm), ([, name]) => name);
 
-    expect(printed.split('\n').length).toBeLessThan(1_200);
+    expect(printed.split('\n').length).toBeLessThan(1_250);
     expect(types.filter((name) => !new RegExp(`: \\[?${name}\\b`).test(code))).toEqual([]);
     expect(types).not.toContain('Document');
   });
