@@ -15,7 +15,12 @@ type Resolver<Parent, Tools> = {
   resolve(parent: Parent, args: never, tools: Tools, info: ResolverInfo): unknown;
 }['resolve'];
 
-type Fields<Parent, Tools> = Readonly<Record<string, Resolver<Parent, Tools>>>;
+interface WithOptions<Parent, Tools> {
+  readonly resolve: Resolver<Parent, Tools>;
+  readonly extensions?: object;
+}
+
+type Fields<Parent, Tools> = Readonly<Record<string, Resolver<Parent, Tools> | WithOptions<Parent, Tools>>>;
 
 /** A custom scalar, such as a `GraphQLScalarType`, in the notation of graphql-js 16 or 17. */
 type Scalar =

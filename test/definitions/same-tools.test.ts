@@ -82,7 +82,16 @@ function writes({ upsert, update, remove }: Tools) {
 const both = (place: string) => (tools: Tools) => void seen.set(place, [...reads(tools), ...writes(tools)]);
 
 const resolvers = {
-  Mutation: { shared: (_, __, tools) => both('shared')(tools) },
+  Mutation: {
+    shared: (_, __, tools) => both('shared')(tools),
+    wrapped: { resolve: (_, __, tools) => both('{ resolve }')(tools) },
+    desk: () => ({}),
+  },
+  Desk: {
+    plain: (_: unknown, __: unknown, tools: Tools) => both('namespace')(tools),
+    wrapped: { resolve: (_, __, tools: Tools) => both('{ resolve } of a namespace')(tools) },
+  },
+  Room: { label: { resolve: (room, _, { count }) => `${room.name} of ${count('rooms')}` } },
 } satisfies Resolvers<typeof collections>;
 
 const serverResolvers = {
@@ -93,7 +102,12 @@ const serverResolvers = {
 const optimistic = { server: (_, tools) => both('optimistic')(tools) } satisfies Optimistic<typeof collections>;
 
 const definitions = defineCollections(collections, {
-  typeDefs: 'extend type Query { read: ID } extend type Mutation { shared: ID, server: ID }',
+  typeDefs: `
+    extend type Query { read: ID }
+    extend type Mutation { shared: ID, wrapped: ID, server: ID, desk: Desk }
+    extend type Room { label: String }
+    type Desk { plain: ID, wrapped: ID }
+  `,
   resolvers,
   serverResolvers,
   sinks: {
@@ -127,7 +141,7 @@ it('each place gives the same results for the same calls', async () => {
   ]);
 
   await ann.execute('{ read }');
-  await ann.execute('mutation { shared server createProbe(probe: {}) { __typename } }');
+  await ann.execute('mutation { shared wrapped desk { plain wrapped } server createProbe(probe: {}) { __typename } }');
   await site.clock.advance({ hours: 1 });
   const device = await ann.device({ sync: [{ collection: 'rooms' }, { collection: 'bookings' }], optimistic });
   await device.goOffline();
@@ -143,6 +157,9 @@ it('each place gives the same results for the same calls', async () => {
     sink: read,
     schedule: read,
     shared: written,
+    '{ resolve }': written,
+    namespace: written,
+    '{ resolve } of a namespace': written,
     transaction: written,
     'transaction of a sink': written,
     'transaction of a schedule': written,

@@ -14,7 +14,7 @@ import {
   through,
 } from '../../../definitions/language.ts';
 import { loadDefinitions } from '../../../definitions/load.ts';
-import type { Resolvers } from '../../../definitions/shared-resolvers.ts';
+import type { MutationTools } from '../../../definitions/tool-types.ts';
 import { loadSchema } from '../../../schema/load-schema.ts';
 import { mutationFindingsInTexts } from '../../../server/inspection/mutation-findings.ts';
 import { bearer, tokenOf } from '../../server/identity/tokens.ts';
@@ -31,8 +31,8 @@ const collectionsWith = (options: object) => ({
   visits: collection('Visit', fields, { access: { read: own, create: signedIn }, ...options }),
 });
 
-type Book = NonNullable<Resolvers<ReturnType<typeof collectionsWith>>['Mutation']>[string];
-type Tools = Parameters<Book>[2];
+type Tools = MutationTools<ReturnType<typeof collectionsWith>>;
+type Book = (parent: unknown, args: never, tools: Tools) => unknown;
 
 interface App {
   /** Those of the collection `visits`. */

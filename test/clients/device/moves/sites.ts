@@ -5,7 +5,7 @@ import {
   counter,
   defineCollections,
   int,
-  type Resolvers,
+  type MutationTools,
   signedIn,
 } from '../../../../definitions/language.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
@@ -17,7 +17,7 @@ export type Place = 'hub' | 'shop' | 'depot';
 const access = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
 const stored = { seats: collection('Seat', { guest: int(), sold: counter() }, { access }) };
 
-type Tools = Parameters<NonNullable<NonNullable<Resolvers<typeof stored>['Mutation']>[string]>>[2];
+type Tools = MutationTools<typeof stored>;
 
 export const resolvers = {
   Mutation: {

@@ -14,7 +14,7 @@ import {
   counter,
   defineCollections,
   int,
-  type Resolvers,
+  type MutationTools,
   string,
 } from '../../../../definitions/language.ts';
 import { adminSecret } from '../../../server/identity/tokens.ts';
@@ -35,7 +35,7 @@ const stored = {
   jobs: collection('Job', { votes: counter() }, { access }),
 };
 
-type Tools = Parameters<NonNullable<NonNullable<Resolvers<typeof stored>['Mutation']>[string]>>[2];
+type Tools = MutationTools<typeof stored>;
 
 /** Only the server gives a topic its number, so `num` fails on the device for a new one. */
 const resolvers = {

@@ -37,7 +37,7 @@ function collectionsIn(t: Language) {
 }
 
 type Resolvers = language.Resolvers<ReturnType<typeof collectionsIn>>;
-type Tools = Parameters<NonNullable<NonNullable<Resolvers['Mutation']>[string]>>[2];
+type Tools = language.MutationTools<ReturnType<typeof collectionsIn>>;
 
 export type Writer = Pick<Tools, 'upsert' | 'update' | 'remove'>;
 
