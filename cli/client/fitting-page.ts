@@ -5,15 +5,14 @@ import { pageOf } from './server.ts';
 export type PageReader = (page: { first: number; after: string | undefined }) => Promise<Record<string, unknown>>;
 
 /** A page of large documents may be too large for a result, but one document never is. */
-export async function fittingPage(
-  read: PageReader,
-  first: number,
-  after: string | undefined,
-): Promise<ReturnType<typeof pageOf>> {
+export async function fitting<Page>(read: (first: number) => Promise<Page>, first: number): Promise<Page> {
   try {
-    return pageOf(await read({ first, after }));
+    return await read(first);
   } catch (error) {
     if (first === 1 || !isRecord(error) || error.code !== 'PAYLOAD_TOO_LARGE') throw error;
-    return fittingPage(read, Math.ceil(first / 8), after);
+    return fitting(read, Math.ceil(first / 8));
   }
 }
+
+export const fittingPage = (read: PageReader, size: number, after: string | undefined) =>
+  fitting(async (first) => pageOf(await read({ first, after })), size);

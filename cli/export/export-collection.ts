@@ -49,15 +49,14 @@ export async function* exportPages(
   onPage: (exported: Exported, total: number) => void,
   definition?: Field,
 ): AsyncGenerator<string> {
-  const isConverted = hasSets(definition);
+  const jsonOf = jsonWriterOf(definition);
   let exported: Exported = { documents: 0, attachments: 0 };
-  const shown = (value: unknown) => (isConverted ? withSetsAsLists(definition, value) : value);
   let first = 50;
   let after: string | undefined;
   do {
     const page = await fittingPage(read, first, after);
     stopped.throwIfAborted();
-    const text = page.nodes.map(({ value }) => `${stringifyExactly(shown(value))}\n`).join('');
+    const text = page.nodes.map(({ value }) => `${jsonOf(value)}\n`).join('');
     yield text;
     exported = counted(exported, page.nodes.length, text);
     onPage(exported, page.total);
@@ -65,6 +64,10 @@ export async function* exportPages(
     after = page.hasNextPage ? page.endCursor : undefined;
   } while (after !== undefined);
 }
+
+/** @param definition with it, sets are lists; without it, as they are stored */
+export const jsonWriterOf = (definition: Field | undefined): ((value: unknown) => string) =>
+  hasSets(definition) ? (value) => stringifyExactly(withSetsAsLists(definition, value)) : stringifyExactly;
 
 /** Adds a page to what has been exported. */
 export const counted = ({ documents, attachments }: Exported, further: number, text: string): Exported => ({

@@ -10,12 +10,11 @@
 import * as z from 'zod';
 import { commandLimits } from '../../common/limits/commands.ts';
 import { decodeToken, encodeToken } from '../../replica/names/causality-token.ts';
-import { stringifyExactly } from '../client/exact-json.ts';
-import { type Field, hasSets, withSetsAsLists } from '../client/fields.ts';
+import type { Field } from '../client/fields.ts';
 import { notUnderstood, RefusedError, type Server, UnusableServerError } from '../client/server.ts';
 import type { Outgoing } from '../import/batcher.ts';
 import { DocumentSorter } from '../import/document-sorter.ts';
-import { nextPageSize } from './export-collection.ts';
+import { jsonWriterOf, nextPageSize } from './export-collection.ts';
 
 const pageType = z.object({
   initial: z.boolean(),
@@ -56,11 +55,11 @@ export class Copy implements AsyncDisposable {
 
   async take({ initial, token, documents, removed }: z.infer<typeof pageType>): Promise<void> {
     if (initial) await this.#forget();
-    const isConverted = hasSets(this.definition);
+    const jsonOf = jsonWriterOf(this.definition);
     let characters = 0;
     for (const { _id: id } of removed) this.#sorter.add({ number: 0, id, hasNewId: false, json: removal });
     for (const { _id: id, value } of documents) {
-      const json = stringifyExactly(isConverted ? withSetsAsLists(this.definition, value) : value);
+      const json = jsonOf(value);
       this.#sorter.add({ number: 0, id, hasNewId: false, json });
       characters += json.length;
     }

@@ -12,4 +12,6 @@ export const consoleLimits = {
   consoleTextBytes: 64_000,
   /** The queries with which the console follows `onRemove` before it asks: a second or two. */
   consoleCascadeRequests: 40,
+  /** The pages of `changes` in which an export must reach one version: up to a million documents. */
+  consoleExportRounds: 100,
 } as const;

@@ -7,7 +7,7 @@ import { authorizationOf, failureOf, parsed } from '../../../clients/connection/
 import { finalErrors, type GraphQLAnswerError, isServerFault } from '../../../clients/connection/request-error.ts';
 import { serviceRestart } from '../../../clients/connection/wires/race.ts';
 import { consoleLimits } from '../../../common/limits/console.ts';
-import { RequestError, unreachableError } from './errors.ts';
+import { dataOf, RequestError, unreachableError } from './errors.ts';
 import type { Operation } from './operation.ts';
 import { serverUrl } from './served.ts';
 
@@ -217,10 +217,4 @@ export function openClient(secret: string | undefined, events: ClientEvents): Cl
       Promise.resolve(socket.dispose()).catch(() => undefined);
     },
   };
-}
-
-function dataOf<Result>({ data, errors }: Answer<Result>): Result {
-  if (errors !== undefined) throw new RequestError(errors);
-  if (data === undefined || data === null) throw unreachableError();
-  return data;
 }

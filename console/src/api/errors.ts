@@ -1,5 +1,5 @@
 /** The console's requests fail with the error class of the client adapters. */
-import { RequestError, temporaryErrors } from '../../../clients/connection/request-error.ts';
+import { type GraphQLAnswerError, RequestError, temporaryErrors } from '../../../clients/connection/request-error.ts';
 
 export { RequestError };
 
@@ -10,3 +10,14 @@ export const unreachableError = (): RequestError =>
   new RequestError(temporaryErrors(unreachable, 'The server does not answer.'));
 
 export const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
+
+/** @throws {RequestError} the answer has errors, or no data */
+export function dataOf<Result>(answer: {
+  readonly data?: Result | null;
+  readonly errors?: readonly GraphQLAnswerError[];
+}): Result {
+  const { data, errors } = answer;
+  if (errors !== undefined) throw new RequestError(errors);
+  if (data === undefined || data === null) throw unreachableError();
+  return data;
+}

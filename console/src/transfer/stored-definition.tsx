@@ -7,6 +7,7 @@ import { notify } from '../components/notify.ts';
 import { Failure, Loading } from '../components/states.tsx';
 import { useAddress } from '../data/address.ts';
 import { pageReader } from './export-documents.ts';
+import { OrderedRequests } from './ordered-requests.ts';
 import { ProposedDefinition } from './proposal.tsx';
 import { useResult } from './use-result.ts';
 import { useSaving } from './use-saving.ts';
@@ -14,7 +15,8 @@ import { useSaving } from './use-saving.ts';
 export default function StoredDefinition({ collection, onClose }: { readonly collection: string; onClose(): void }) {
   const api = useApi({ asAdmin: true });
   const propose = useCallback(
-    (stopped: AbortSignal) => proposalOfStored(pageReader(api, { collection }, stopped), stopped, () => {}),
+    (stopped: AbortSignal) =>
+      proposalOfStored(pageReader(new OrderedRequests(api, stopped), { collection }), stopped, () => {}),
     [api, collection],
   );
   const proposal = useResult(propose);
