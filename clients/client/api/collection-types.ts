@@ -1,5 +1,4 @@
 /** The types of scopes and optimistic functions follow from the definitions, which an app imports only as a type. */
-import type { UntypedAggregate } from '../../../definitions/aggregate-types.ts';
 import type { testsByType, typesByKind } from '../../../definitions/comparisons.ts';
 import type { Sources } from '../../../definitions/document-types.ts';
 import type { IdName } from '../../../definitions/names.ts';
@@ -129,12 +128,14 @@ type ScopeOf<Collections, Name extends keyof Collections> = Name extends string
 
 type AnyDocument = AnyFields & { readonly _id: string };
 
+type AnyGroup = AnyFields & { readonly key: AnyFields; readonly count: number };
+
 /** The tools of a mutation, for definitions that the compiler does not know. */
-interface AnyTools extends Pick<MutationTools<Sources>, 'principal' | 'locate' | 'globalId' | 'fileUrl' | 'now'> {
+export interface AnyTools extends Pick<MutationTools<Sources>, 'principal' | 'locate' | 'globalId' | 'fileUrl' | 'now'> {
   get(collection: string, id: string | null | undefined): AnyDocument | undefined;
   find(collection: string, query?: object): readonly AnyDocument[];
   count(collection: string, query?: object): number;
-  aggregate(collection: string, options?: object): UntypedAggregate;
+  aggregate(collection: string, options?: object): { readonly groups: readonly AnyGroup[] };
   upsert(collection: string, document: object): AnyDocument;
   update(collection: string, id: string, changes: object): AnyDocument;
   remove(collection: string, id: string, options?: object): boolean;

@@ -44,8 +44,8 @@ const serverResolvers = {
       subscribe: (_, __, { events }) => events('notes', ['created', 'updated'], ({ document }) => document.likes > 0),
     },
     liked: {
-      // @ts-expect-error: a note has no such field
-      subscribe: (_, __, { live }) => live('notes', { where: { text: { eq: '' } } }),
+      subscribe: (_, __, { live }): Promise<AsyncIterable<{ documents: readonly { likes: number }[] }>> =>
+        live('notes', { where: { likes: { gt: 0 } } }),
     },
   },
 } satisfies ServerResolvers<typeof collections>;
