@@ -52,10 +52,10 @@ export const collections = {
 
 export default defineCollections(collections, {
   history: { days: 30 },
-  extend(builder, { shared }) {
-    builder.objectField('Task', 'photoUrl', (t) =>
-      t.string({ nullable: true, resolve: shared(resolvers.Task.photoUrl) }),
-    );
-    builder.queryField('socialProviders', (t) => t.stringList({ resolve: () => Object.keys(socialProviders()) }));
-  },
+  typeDefs: `
+    extend type Task { photoUrl: String }
+    extend type Query { socialProviders: [String!]! }
+  `,
+  resolvers,
+  serverResolvers: { Query: { socialProviders: () => Object.keys(socialProviders()) } },
 });

@@ -5,6 +5,7 @@ documents:
 
 tests:
   - as: nobody
+    through: addNote
     may:
       - read notes/milk
     may not:
@@ -12,9 +13,15 @@ tests:
 
   - as: ann
     may:
-      - create notes/tea: { text: Make tea }
       - update notes/milk: { set: { isDone: true } }
       - remove notes/milk
+    may not:
+      - create notes/tea: { text: Make tea }
+
+  - as: ann
+    through: addNote
+    may:
+      - create notes/tea: { text: Make tea }
 
   - as: bob
     may:

@@ -7,12 +7,17 @@ import { descriptions, mail } from './server/sinks.ts';
 
 export default defineCollections(collections, {
   history: { days: 30 },
-  extend(builder, tools) {
-    const { shared } = tools;
-    accounts?.(builder, tools);
-    builder.queryField('me', (t) => t.field({ type: 'User', nullable: true, resolve: shared(resolvers.Query.me) }));
-    builder.objectField('Comment', 'isMine', (t) => t.boolean({ resolve: shared(resolvers.Comment.isMine) }));
-    builder.objectField('Upload', 'isMine', (t) => t.boolean({ resolve: shared(resolvers.Upload.isMine) }));
-  },
+  typeDefs: `
+    extend type Query { me: User }
+    extend type Comment { isMine: Boolean! }
+    extend type Upload { isMine: Boolean! }
+    extend type Mutation {
+      signUp(name: String!, email: String!, password: String!): String!
+      signIn(email: String!, password: String!): String!
+      acceptInvitation(code: String!): Membership!
+    }
+  `,
+  resolvers,
+  serverResolvers: accounts,
   sinks: { mail, descriptions },
 });

@@ -21,7 +21,7 @@ describe('A new app', () => {
     await run('npx', ['tsc'], { cwd: app.path });
     const output = await ownTests(app.path);
     expect(output).toContain('lines hold');
-    expect(output).toContain('Tests  3 passed');
+    expect(output).toContain('Tests  4 passed');
   });
 
   it('shows a live list in two tabs', async () => {

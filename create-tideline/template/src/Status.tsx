@@ -3,6 +3,7 @@ import { client } from './client.ts';
 
 /** The server's messages are written for developers. */
 const reasons: Record<string, string> = {
+  ALREADY_LISTED: 'it is on the list already',
   FORBIDDEN: 'you may not make this change',
   NOT_UNIQUE: 'the value is taken',
   DOCUMENT_NOT_FOUND: 'the note is gone',

@@ -29,7 +29,7 @@ export const allNotes: TypedDocumentNode<Notes, Record<string, never>> = gql`
 
 export const addNote: TypedDocumentNode<unknown, Pick<Note, 'text'>> = gql`
   mutation Add($text: String!) {
-    createNote(note: { text: $text }) { note { _id } }
+    addNote(text: $text) { _id }
   }
 `;
 

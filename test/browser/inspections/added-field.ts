@@ -1,6 +1,6 @@
 /** The example's definitions, in which a check also has a `remark`. */
-import { collection, defineCollections, type SiteOptions, signedIn, string } from 'tideline';
-import { extend } from '../../../examples/inspections/collections.ts';
+import { collection, defineCollections, signedIn, string } from 'tideline';
+import { options } from '../../../examples/inspections/collections.ts';
 import { collections, ofMyJob } from '../../../examples/inspections/data.ts';
 
 const crew = signedIn(ofMyJob);
@@ -14,6 +14,5 @@ const next = { ...collections, checks };
 
 export default defineCollections(next, {
   api: { generic: false, nonNull: true },
-  history: { days: 30 },
-  extend: extend as SiteOptions<typeof next>['extend'],
+  ...options,
 });

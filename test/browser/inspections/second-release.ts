@@ -1,6 +1,6 @@
 /** The example's next definitions: `notes` is renamed, `contact` is split, and a check needs a `kind`. */
-import { collection, defineCollections, enumeration, type SiteOptions, signedIn, string } from 'tideline';
-import { extend } from '../../../examples/inspections/collections.ts';
+import { collection, defineCollections, enumeration, signedIn, string } from 'tideline';
+import { options } from '../../../examples/inspections/collections.ts';
 import { collections, ofMyCompany, ofMyJob } from '../../../examples/inspections/data.ts';
 
 const { notes: _, ...kept } = collections.jobs.fields;
@@ -46,6 +46,5 @@ const next = { ...collections, jobs, checks };
 // The resolvers stay as they are: they use none of the fields that change.
 export default defineCollections(next, {
   api: { nonNull: false },
-  history: { days: 30 },
-  extend: extend as SiteOptions<typeof next>['extend'],
+  ...options,
 });
