@@ -99,6 +99,7 @@ export const searchWords: Readonly<Record<string, string>> = {
   'guide/view-as': 'impersonate denied forbidden',
   'guide/postgresql': 'Postgres SQL analytics reporting warehouse',
   'guide/in-your-application': 'embed middleware Express Fastify Hono',
+  'guide/pothos': 'extend code-first schema builder',
   'guide/plugins': 'Envelop Yoga Sentry',
   'guide/federation': 'subgraph gateway microservices',
   'guide/blob-stores': 'Azure Blob GCS',

@@ -7,11 +7,12 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createClient } from '../../clients/client/client.ts';
 import { bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
-import { blockOf } from './pages.ts';
+import { blockOf, readPage } from './pages.ts';
 
 const page = 'docs/guide/accounts.md';
 const recipe = blockOf(page, 'ts', 'accounts').text;
 const lookUp = blockOf(page, 'ts', 'test').text;
+const [lookUpType] = /extend type Query \{.*?\}/.exec(readPage(page)) ?? [];
 let folder: string;
 let server: EmbeddedServer;
 
@@ -28,7 +29,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tideline-accounts-'));
   await writeFile(
     join(folder, 'collections.ts'),
-    recipe.replace(/extend\(.*\n/, (line) => `${line}${lookUp}`),
+    recipe.replace('typeDefs: `', `$&${lookUpType} `).replace('serverResolvers: {', `$&${lookUp}`),
   );
   server = await open();
 });

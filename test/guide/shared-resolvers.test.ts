@@ -1,28 +1,31 @@
-/** The example of docs/clients/resolvers.md, on a device that has its resolvers. */
+/** The checkout of docs/guide/custom-resolvers.md, on devices that have its resolvers. */
 import { expect, it } from 'vitest';
 import type { Resolvers } from '../../clients/client/client.ts';
 import { createTestSite } from '../../testing/testing.ts';
 import { definitionsOf, operationOf } from './page-code.ts';
 
-const page = 'docs/clients/resolvers.md';
-const send = operationOf(page, 'Send');
+const page = 'docs/guide/custom-resolvers.md';
+const buy = operationOf(page, 'Buy');
+const buyOne = 'mutation { checkOut(product: "lamp", pieces: 1) { pieces } }';
+const sync = [{ collection: 'products' }, { collection: 'purchases' }];
 
-it('the shared mutation answers offline as at the server, and arrives later', async () => {
+it('the shared mutation answers offline as at the server, and only one device gets the last piece', async () => {
   const { default: collections, resolvers } = await definitionsOf<{ resolvers: Resolvers }>(page);
   await using site = await createTestSite({ collections });
-  const ada = await site.user('ada').device({ autoSync: true, resolvers });
-  const messages = '{ messages { nodes { text isMine } } }';
-  await ada.client.preload(messages);
-  await ada.goOffline();
+  const phone = await site.admin.device({ sync, resolvers });
+  await phone.goOffline();
+  expect(await phone.execute(buy.text)).toMatchObject(buy.answer);
+  await phone.goOnline();
+  const tablet = await site.admin.device({ sync, resolvers });
 
-  expect(await ada.execute(send.text)).toMatchObject(send.answer);
-  expect((await ada.execute(messages)).data).toEqual({ messages: { nodes: [{ text: 'Hello', isMine: true }] } });
-  expect((await ada.execute('mutation { send(text: " ") { text } }')).errors).toMatchObject([
-    { extensions: { code: 'EMPTY' } },
-  ]);
+  for (const device of [phone, tablet]) await device.goOffline();
+  for (const device of [phone, tablet]) expect((await device.execute(buyOne)).errors).toBeUndefined();
+  expect((await phone.execute(buyOne)).errors).toMatchObject([{ extensions: { code: 'OUT_OF_STOCK' } }]);
+  for (const device of [phone, tablet]) await device.goOnline();
 
-  await ada.goOnline();
-  const bob = site.user('bob');
-  expect((await bob.execute(messages)).data).toEqual({ messages: { nodes: [{ text: 'Hello', isMine: false }] } });
-  expect(await bob.execute(send.text)).toMatchObject(send.answer);
+  expect(tablet.client.status.get().refused).toMatchObject([{ error: { code: 'OUT_OF_STOCK' } }]);
+  expect((await site.admin.execute('{ product(id: "lamp") { stock } purchases { totalCount } }')).data).toEqual({
+    product: { stock: 0 },
+    purchases: { totalCount: 2 },
+  });
 });

@@ -41,7 +41,7 @@ async function stock(product: string, pieces: number): Promise<void> {
     updateProduct(id: $product, increment: { stock: $pieces }) { product { _id } }
   }`;
   const { token = '' } = await a.ask(add, { product, pieces });
-  expect((await b.ask('{ available { _id } }', {}, { 'causality-token': token })).errors).toEqual([]);
+  expect((await b.ask('{ products { totalCount } }', {}, { 'causality-token': token })).errors).toEqual([]);
 }
 
 const stockAt = async (server: EmbeddedServer, product: string) =>
@@ -96,15 +96,16 @@ it('does not hold up the end of the server', async () => {
   Reflect.get(globalThis, 'releaseResolver')(true);
 });
 
-it('sells the last piece twice if two replicas cannot reach each other, and both sales count', async () => {
+it('sells the last piece once at two replicas, and nothing while they cannot reach Redis', async () => {
+  const codeAt = async (server: EmbeddedServer, product: string) =>
+    (await server.ask(buy, { product })).errors[0]?.extensions?.code ?? 'sold';
   await stock('sofa', 1);
+  await stock('chair', 1);
+
+  expect((await Promise.all([codeAt(a, 'sofa'), codeAt(b, 'sofa')])).sort()).toEqual(['OUT_OF_STOCK', 'sold']);
+
   await redis.stop();
-  for (const server of [a, b]) {
-    expect((await server.ask(buy, { product: 'sofa' })).data).toMatchObject({ checkOut: { product: { stock: 0 } } });
-    const { errors } = await server.ask(buy, { product: 'sofa' });
-    expect(errors).toMatchObject([{ message: 'stock: only 0 left', extensions: { code: 'OUT_OF_STOCK' } }]);
-  }
-  await redis.restart();
   for (const server of [a, b])
-    await eventually('both sales count', async () => JSON.stringify(await stockAt(server, 'sofa')).includes('-1'));
+    await eventually('the replica refuses', async () => (await codeAt(server, 'chair')) === 'STORE_UNAVAILABLE');
+  for (const server of [a, b]) expect(await stockAt(server, 'chair')).toEqual({ product: { stock: 1 } });
 });

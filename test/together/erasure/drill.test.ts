@@ -72,7 +72,10 @@ async function collect(folder: string, sites: Readonly<Record<string, TestServer
 it('leaves no value of a deleted account in any folder, Redis, the bucket, a feed or a new backup', async () => {
   await using folder = await temporaryFolder();
   const [COLLECTIONS, deviceFolder] = [join(folder.path, 'collections.ts'), join(folder.path, 'device')];
-  await writeFile(COLLECTIONS, recipe.replace('claim,', 'claim, feed,').replace('extend(', `${siteOptions} extend(`));
+  await writeFile(
+    COLLECTIONS,
+    recipe.replace('claim,', 'claim, feed,').replace('typeDefs:', `${siteOptions} typeDefs:`),
+  );
   const environment = { ...secrets, ...bucket.environment, COLLECTIONS, SNAPSHOT_STORE: bucket.environment.BLOB_STORE };
   const timing = {
     ...system.timing,
@@ -137,7 +140,7 @@ it('the command names a replica that is cut off, whose late writes go on its ret
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.ts');
   // The app's own `erase` keeps its name.
-  await writeFile(COLLECTIONS, recipe.replace('deleteAccount', 'erase'));
+  await writeFile(COLLECTIONS, recipe.replaceAll('deleteAccount', 'erase'));
   await using line = await startProxy(redis);
   const open = (REPLICA_ID: string, port: number) =>
     openServer({ ...secrets, COLLECTIONS, REPLICA_ID, REDIS_URL: `redis://127.0.0.1:${port}` }, system);
