@@ -24,7 +24,7 @@ it.each(migratedSites)('$name of $release opens whole, and knows what was migrat
   const site = readSite(release, name);
   await using stored = await openSite(release, site, redis);
   await using server = await stored.serve();
-  expect(server.tideline.replica.siteFormat).toBe(6);
+  expect(server.tideline.replica.siteFormat).toBe(name.endsWith('embedded') ? 7 : 6);
   await expectAnswers(server, site);
 
   // An offline edit has seen neither the migration nor this write. It conflicts only with the write.

@@ -104,12 +104,12 @@ describe('a data folder never changes its kind', () => {
   it('of a newer format: is refused as such', async () => {
     const path = await newPath();
     await (await openFolder(path)).close();
-    await damage(path, 'meta', () => Buffer.from('{"format":6,"whatever":true}'));
+    await damage(path, 'meta', () => Buffer.from('{"format":99,"whatever":true}'));
 
     const opening = openFolder(path);
 
     await expect(opening).rejects.toThrow(UnknownFormatError);
-    await expect(opening).rejects.toThrow(`the data folder ${path} is of format 6`);
+    await expect(opening).rejects.toThrow(`the data folder ${path} is of format 99`);
   });
 
   it('damaged: is refused with the remedy', async () => {

@@ -326,14 +326,14 @@ describe('beforeCommit', () => {
     expect(await api.run('{ account(id: "a") { balance } }')).toEqual({ account: { balance: 0 } });
   });
 
-  it('is followed by the first result if a custom resolver fails once the mutation is committed', async () => {
+  it('is not reached if what a resolver has read outside of its transaction has changed', async () => {
     await api.run(`mutation { ${add(1)} }`);
-    const waiting = api.run('mutation { payFirst { balance } wait }');
+    const waiting = api.refused('mutation { payFirst { balance } wait }');
     await gate.entered;
     await api.run(`mutation { ${add(-1)} }`);
     gate.open();
-    expect(await waiting).toEqual({ payFirst: { balance: 1 }, wait: true });
-    expect(await api.run('{ account(id: "a") { balance } }')).toEqual({ account: { balance: 0 } });
+    expect(await waiting).toMatchObject({ code: 'TRANSACTION_CONFLICT' });
+    expect(await api.run('{ account(id: "a") { balance } }')).toEqual({ account: { balance: 1 } });
   });
 
   it('lets a document change that other replicas have brought below zero', async () => {

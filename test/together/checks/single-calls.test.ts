@@ -28,6 +28,12 @@ class Receipt {
 const like = { increment: { likes: 1 } };
 
 const serverResolvers = {
+  Room: {
+    firstLike({ likes }) {
+      if (likes > 1) throw refusal('NOT_FIRST');
+      return likes;
+    },
+  },
   Desk: {
     async hold(_, { name }: { name: string }, { reader, transaction }) {
       if (reader().get('rooms', 'blue')?.holder) throw refusal('TAKEN');
@@ -80,6 +86,7 @@ const serverResolvers = {
 
 const definitions = defineCollections(collections, {
   typeDefs: `type Receipt { room: Room }
+  extend type Room { firstLike: Int }
   type Desk { hold(name: String!): Room }
   extend type Mutation {
     desk: Desk
@@ -136,6 +143,16 @@ it.each([
 
   expect(await race(site.replicas, field, 2)).toEqual({ ok: 1, TRANSACTION_CONFLICT: 3 });
   expect(charges).toBe(4);
+});
+
+it('a mutation that is committed gets its first result if a field of the later one fails', async () => {
+  const server = (await openRoom(1)).at(0);
+  const likeThenPay = () => server.ask('mutation { likeThenPay { room { firstLike } } }', {}, asAdmin);
+
+  const answers = await Promise.all([likeThenPay(), likeThenPay()]);
+
+  expect(answers).toMatchObject(Array(2).fill({ data: { likeThenPay: { room: { firstLike: 1 } } }, errors: [] }));
+  expect(await read(server, 'room(id: "blue") { likes }')).toEqual({ room: { likes: 2 } });
 });
 
 it('a client without a token reads its own write at a replica that gets the log later', async () => {
