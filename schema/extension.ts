@@ -38,7 +38,6 @@ import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-
 import { firstNamesIn } from '../resolvers/typed/second-names.ts';
 import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { showingMissingValue, showingPlainErrors } from './plain-errors.ts';
-import { customContext } from './plugin-context.ts';
 import type { ServerContexts } from './server-context.ts';
 import { calledOnce } from './single-calls.ts';
 import { wrapField } from './wrappers.ts';
@@ -140,9 +139,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string, contextOf:
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {
-      // A field of `typeDefs` has `isMutation`, and its subscription makes the app's context by itself.
-      const given = 'isMutation' in field.extensions ? context : contextOf(context);
-      const open = () => subscribe(source, withFirstNames(withDoubles(args)), given, info);
+      const open = () => subscribe(source, withFirstNames(withDoubles(args)), contextOf(context), info);
       const opened = context.definitions.api.maskErrors ? open() : showingPlainErrors(open);
       const events = await inTime(Promise.resolve(opened), name);
       if (!(events instanceof Source))
@@ -153,11 +150,13 @@ function prepare(field: GraphQLField<unknown, Context>, name: string, contextOf:
   field.extensions = { ...(isShared && { shared: true }), ...field.extensions, ...readsOthers, [customMark]: true };
 }
 
-/** Tideline's own code needs the operation's context, and the app's code gets that of server resolvers. */
+/** Resolvers and Pothos plugins get the app's context. A field that runs neither is spared its cost. */
 function withItsContext(field: AnyField, contextOf: ServerContexts): GraphQLFieldResolver<unknown, Context> {
   const { resolve = defaultFieldResolver } = field;
-  if (runsOnDevices(field)) return (source, args, context, info) => resolve(source, args, customContext(context), info);
-  return calledOnce((source, args, context, info) => resolve(source, args, contextOf(context), info), field);
+  const bound: GraphQLFieldResolver<unknown, Context> = (source, args, context, info) =>
+    resolve(source, args, contextOf(context), info);
+  if (!runsOnDevices(field)) return calledOnce(bound, field);
+  return field.extensions.pothosResolveWrapped ? bound : resolve;
 }
 
 const hasSharedResolver = ({ extensions }: GraphQLField<unknown, Context>): boolean =>

@@ -1,7 +1,6 @@
 /** Where resolvers meet the context of Yoga and Envelop plugins. */
 import { contextCacheSymbol } from '@pothos/core';
 import type { GraphQLField } from 'graphql';
-import { memoized } from '../common/memoized.ts';
 import type { Context } from '../resolvers/context.ts';
 
 /** The `extensions` of a field whose resolver a plugin has wrapped. */
@@ -21,14 +20,3 @@ export function pluginMembers(context: Context): object | undefined {
 /** Pothos plugins keep their caches by context. A copy for one resolver has its original's key, and shares them. */
 export const cacheKeyOf = (context: Context): unknown =>
   contextCacheSymbol in context ? context[contextCacheSymbol] : context;
-
-const extended = memoized(
-  (context: Context): Context => ({
-    ...{ ...pluginMembers(context), [contextCacheSymbol]: context },
-    ...context,
-    asAdmin: () => extended(context.asAdmin()),
-  }),
-);
-
-/** For the Pothos plugins around a shared resolver: the operation's context with the members of Yoga's plugins. */
-export const customContext = (context: Context): Context => (context.ofPlugins ? extended(context) : context);

@@ -3,6 +3,7 @@ import type { GraphQLFieldResolver } from 'graphql';
 import type { Context } from '../context.ts';
 import { withCounts } from '../counts.ts';
 import { effectCheckOf } from '../effect-check.ts';
+import { operationOf } from './app-context.ts';
 import { withInfo } from './resolver-info.ts';
 import { inTransaction } from './resolver-transaction.ts';
 import { readTools, type SharedResolver, settledValue } from './shared-tools.ts';
@@ -18,7 +19,8 @@ export const isSharedResolver = (resolve: unknown): boolean => sharedFunctionOf(
 export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, Context> {
   if (typeof resolver !== 'function')
     throw new TypeError(`shared got ${typeof resolver}: pass a function, such as resolvers.Query.me`);
-  const resolve: GraphQLFieldResolver<unknown, Context> = (source, args, context, info) => {
+  const resolve: GraphQLFieldResolver<unknown, Context> = (source, args, given, info) => {
+    const context = operationOf(given);
     const { parentType, fieldName, schema } = info;
     const isRoot = parentType === schema.getMutationType();
     const isMutation = isRoot || parentType.extensions.isNamespace === true;

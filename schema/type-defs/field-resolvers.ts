@@ -10,6 +10,7 @@ import {
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { Source } from '../../resolvers/streams.ts';
+import { operationOf } from '../../resolvers/typed/app-context.ts';
 import { memberOfResult } from '../../resolvers/typed/app-objects.ts';
 import { isAsyncIterable, PublishedEvent, publishedEvents } from '../../resolvers/typed/published-events.ts';
 import { relationResolver } from '../../resolvers/typed/relations.ts';
@@ -95,7 +96,7 @@ const ofProperty = (name: string, contextOf: ServerContexts): Resolution => ({
   resolve(parent, args, context, info) {
     const value = memberOfResult(parent, name);
     if (typeof value !== 'function') return awaitable(value);
-    return awaitable(value.call(parent, args, { ...contextOf(context), ...readTools(context) }, info));
+    return awaitable(value.call(parent, args, { ...contextOf(context), ...readTools(operationOf(context)) }, info));
   },
   extensions: { shownProperty: name },
 });
@@ -130,7 +131,7 @@ function ofGiven(given: GivenResolver, name: string, contextOf: ServerContexts):
     async subscribe(parent, args, context, info) {
       const events = await subscribe(parent, args, context, info);
       if (events instanceof Source) return events;
-      if (isAsyncIterable(events)) return publishedEvents(events, name, context.turns);
+      if (isAsyncIterable(events)) return publishedEvents(events, name, operationOf(context).turns);
       throw new TypeError(`subscribe of ${name} must return live(…), events(…) or an async iterable`);
     },
     resolve(event, args, context, info) {

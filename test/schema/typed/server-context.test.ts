@@ -154,3 +154,16 @@ it('the tests of types get that context, and the helpers of extend take it', asy
 
   expect(await api.run('{ result { ... on Found { title } } }')).toEqual({ result: { title: 'Plan' } });
 });
+
+it('a shared resolver takes that context, as from a plugin or a resolver around it', async () => {
+  const source = defineCollections(open, {
+    extend(builder, { shared }) {
+      const count = shared((_, __, tools) => tools.count('notes'));
+      builder.queryField('twice', (t) => t.int({ resolve: (...given) => 2 * count(...given) }));
+    },
+  });
+  await using api = await openApi(checkDefinitions(source));
+  await api.run(createPlan);
+
+  expect(await api.run('{ twice }')).toEqual({ twice: 2 });
+});
