@@ -84,20 +84,20 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     return text.endsWith(']') ? new GraphQLList(typeOf(text.slice(1, -1))) : (types.get(text) ?? serverOnly);
   }
 
-  function inputOf(input: ManifestInput) {
+  function inputOf(input: ManifestInput, secondNameOf?: string) {
     const [spelt, given, literal] = typeof input === 'string' ? [input] : input;
     const type = assertInputType(typeOf(spelt));
     const parsed = literal === undefined ? undefined : valueFromAST(parseValue(literal), type);
     return {
       type,
       defaultValue: parsed === undefined ? given : parsed,
-      extensions: { isParsed: parsed !== undefined },
+      extensions: { isParsed: parsed !== undefined, secondNameOf },
     };
   }
 
   function outputOf(output: ManifestOutput) {
     const [type, args = {}] = typeof output === 'string' ? [output] : output;
-    return { type: assertOutputType(typeOf(type)), args: mapMembers(args, inputOf) };
+    return { type: assertOutputType(typeOf(type)), args: mapMembers(args, (input) => inputOf(input)) };
   }
 
   function scalarType(name: string, scalar: string): GraphQLScalarType {
@@ -121,11 +121,7 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
       return new GraphQLInputObjectType({
         name,
         isOneOf: type.isOneOf,
-        fields: () =>
-          mapMembers(type.inputs, (input, member) => ({
-            ...inputOf(input),
-            extensions: { secondNameOf: type.firstNames?.[member] },
-          })),
+        fields: () => mapMembers(type.inputs, (input, member) => inputOf(input, type.firstNames?.[member])),
       });
     return typeWithFields(name, type);
   }

@@ -1,6 +1,7 @@
 /** The server and the page both run these functions, so they work offline. Put no secrets here. */
 import { GraphQLError } from 'graphql';
-import type { Resolvers } from 'tideline/client';
+import type { Resolvers } from 'tideline';
+import type { collections } from './collections.ts';
 
 export const resolvers = {
   Note: { isMine: (note, _, { principal }) => note.author === (principal.subject ?? null) },
@@ -12,4 +13,4 @@ export const resolvers = {
       return upsert('notes', { text });
     },
   },
-} satisfies Resolvers;
+} satisfies Resolvers<typeof collections>;
