@@ -140,7 +140,9 @@ class Drawing {
   }
 }
 
-export function drawChecks(seed: number, bursts = 7): CheckSchedule {
+const bursts = 7;
+
+export function drawChecks(seed: number): CheckSchedule {
   const drawing = new Drawing(seed);
   for (let index = 0; index < bursts; index += 1) {
     if (index === seed % bursts) drawing.addReload();

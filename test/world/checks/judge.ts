@@ -9,6 +9,7 @@ export interface Logged {
   readonly name: string;
   /** Those that it writes, as `collection/id`. */
   readonly documents: readonly string[];
+  readonly isConditional: boolean;
   readonly isVoid: boolean;
 }
 
@@ -60,8 +61,9 @@ export class Judge {
     const byReceipt = new Map(requests.map((request) => [receiptOf(request), request]));
     for (const [index, logged] of log.entries()) {
       const request = logged.documents.map((name) => byReceipt.get(name)).find(Boolean);
-      if (request && logged.isVoid) this.#judgeVoid(request, logged, log.slice(0, index));
-      else if (request) this.#replay(request);
+      if (request === undefined) continue;
+      if (logged.isConditional) this.#judgeSecondVerdict(request, logged, log.slice(0, index));
+      if (!logged.isVoid) this.#replay(request);
     }
     for (const request of requests) this.#judgeAnswers(request);
     for (const { reader, user, state } of states) this.#compare(reader, user, state);
@@ -85,9 +87,11 @@ export class Judge {
   }
 
   /** C11. A rollback may void a committed transaction only if it has changed the writes on which that one depends. */
-  #judgeVoid(request: Request, { name }: Logged, history: readonly Logged[]): void {
+  #judgeSecondVerdict(request: Request, { name, isVoid }: Logged, history: readonly Logged[]): void {
     const former = this.#evidence.tape.historyUpTo(name);
-    if (former.length === 0) return;
+    if (former.length === 0 || isDeepStrictEqual(former.slice(0, -1), history)) return;
+    this.effects.push(`in another history: ${isVoid ? 'void' : 'still in effect'}`);
+    if (!isVoid) return;
     const turn = new Turn(this.#state, request.user);
     try {
       turn.run(request.calls);
@@ -98,7 +102,6 @@ export class Judge {
       [document, document.replace(/\/.*/, '')].some((one) => turn.footprint.has(one));
     const relevantIn = (all: readonly Logged[]) =>
       all.flatMap(({ name, documents, isVoid }) => (!isVoid && documents.some(isRead) ? [name] : []));
-    this.effects.push('voided by a rollback');
     if (isDeepStrictEqual(relevantIn(former.slice(0, -1)), relevantIn(history)))
       this.#fault('needless loss', `a rollback has voided ${inWords(request)}, although it had no rival`);
   }

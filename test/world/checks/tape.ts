@@ -101,9 +101,10 @@ export class Tape {
 
   #record({ closedLogs }: Prefix, { entry, transactions: prepared }: PreparedEntry): void {
     this.#link(entry.log, closedLogs);
-    const transactions = prepared.map(({ delta: { origin, number, operations }, isVoid }) => ({
+    const transactions = prepared.map(({ delta: { origin, number, operations, conditions }, isVoid }) => ({
       name: `${origin} ${number}`,
       documents: operations.map(({ collection, id }) => `${collection}/${id}`),
+      isConditional: conditions !== undefined,
       isVoid,
     }));
     const known = this.#entries.get(entry.mark)?.transactions;
