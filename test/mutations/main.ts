@@ -95,9 +95,9 @@ const suites: readonly Suite[] = [
     title: 'Each guard of checked mutations, left out',
     introduction: [
       'Each mutation leaves out one guard of [checks](../../docs/internals/invariants.md#conditions). The judge that replays the log of a',
-      'random schedule must notice it. The table names that seed.',
+      'story or a random schedule must notice it. The table names the first test that did.',
     ],
-    stages: () => [['test/world/checks/checks.test.ts', '-t', 'is serial']],
+    stages: () => [['test/world/checks/checks.test.ts', '-t', 'C11|C60']],
   },
 ];
 

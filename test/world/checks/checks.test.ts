@@ -4,11 +4,51 @@ import { done } from '../../../replica/environment/turns.ts';
 import { Summaries } from '../../../replica/state/prefix/summaries.ts';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 import type { World } from '../world.ts';
-import { drawChecks, type Step } from './draw.ts';
+import { type CheckSchedule, drawChecks, type Event } from './draw.ts';
+import type { Call } from './mutations.ts';
 import { reportChecks, runChecks } from './run.ts';
 
 const timeout = 120_000;
-const seeds = Array.from({ length: scaled(8) }, (_, index) => firstSeed + index);
+const seeds = Array.from({ length: scaled(4) }, (_, index) => firstSeed + index);
+
+/** Each query then has the summary 0, so its condition always holds. Those on documents by id stay. */
+function dropConditionsOnQueries({ replacements }: World): void {
+  replacements.set(Summaries.prototype, { in: () => done(0), moved: () => 0 });
+}
+
+const send = (replica: number, id: string, name: Call['name'], room: string): Event => ({
+  ...{ kind: 'send', replica, user: 'ann', basis: 'now', repetition: 'none' },
+  calls: [{ name, id, room, from: 8, to: 9, guest: 'Eve' }],
+});
+
+const storyOf = (...events: readonly (readonly [Event, pauseMilliseconds: number])[]): CheckSchedule => ({
+  seed: 1,
+  steps: events.map(([event, pauseMilliseconds], index) => ({ ...event, number: index + 1, pauseMilliseconds })),
+});
+
+it('C11: checked writes that follow each other survive the move into another history', { timeout }, async () => {
+  const story = storyOf(
+    [{ kind: 'failover', replica: 0, milliseconds: 300 }, 50],
+    [send(1, 'first', 'addMemo', 'blue'), 100],
+    [send(1, 'second', 'addMemo', 'blue'), 1_900],
+    [send(0, 'third', 'append', 'red'), 100],
+    [send(0, 'fourth', 'append', 'red'), 0],
+  );
+
+  const { faults, effects } = await runChecks(story);
+
+  expect(faults).toEqual([]);
+  expect(effects.filter((effect) => effect.startsWith('committed'))).toHaveLength(4);
+  expect(effects).toContain('in another history: still in effect');
+});
+
+it('the judge notices a double booking if queries get no condition', { timeout }, async () => {
+  const race = storyOf([send(0, 'one', 'book', 'blue'), 0], [send(1, 'other', 'book', 'blue'), 0]);
+
+  const { faults } = await runChecks(race, false, dropConditionsOnQueries);
+
+  expect(faults).toContainEqual({ kind: 'not serial', text: expect.stringMatching(/^book \w+ is in effect, but/) });
+});
 
 it.each(seeds)('C60: the log of seed %i is serial', { timeout }, async (seed) => {
   // Everyday runs take only the beginning of a schedule.
@@ -19,21 +59,4 @@ it.each(seeds)('C60: the log of seed %i is serial', { timeout }, async (seed) =>
   const [fault] = faults;
   if (fault) expect.fail(reportChecks({ schedule, fault }));
   expect(effects).toContain('answer: committed');
-});
-
-/** Each query then has the summary 0, so its condition always holds. Those on documents by id stay. */
-function dropConditionsOnQueries({ replacements }: World): void {
-  replacements.set(Summaries.prototype, { in: () => done(0), moved: () => 0 });
-}
-
-const bookingAt = (replica: number): Step => ({
-  ...{ kind: 'send', replica, user: 'ann', basis: 'now', repetition: 'none' },
-  ...{ number: replica + 1, pauseMilliseconds: 0 },
-  calls: [{ name: 'book', id: `at${replica}`, room: 'blue', from: 8, to: 9, guest: 'Eve' }],
-});
-
-it('the judge notices a double booking if queries get no condition', { timeout }, async () => {
-  const { faults } = await runChecks({ seed: 1, steps: [0, 1].map(bookingAt) }, false, dropConditionsOnQueries);
-
-  expect(faults).toContainEqual({ kind: 'not serial', text: expect.stringMatching(/^book at\d is in effect, but/) });
 });

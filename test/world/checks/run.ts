@@ -20,6 +20,8 @@ import { Tape } from './tape.ts';
 const asAdmin = bearer(adminSecret);
 const endingMilliseconds = 10 * 60_000;
 const lossReport = 'the log was rolled back, and the conditions of these transactions fail now';
+/** P44. A replica may stop until the others have restored what it no longer keeps. The run fails if it stays so. */
+const stopReport = 'this replica has stopped taking part';
 const lateType = z.object({ late: z.array(z.object({ transaction: z.string() })) });
 
 const selectionOf = (collection: string, key: string) =>
@@ -166,7 +168,9 @@ export async function runChecks(
   const head = redis.head();
   const log = head ? tape.historyOf(head, redis.snapshots.manifest()?.closedLogs) : [];
   const judge = played ? new Judge({ ...played, payments, log, tape }) : undefined;
-  const logged = world.errors.filter((text) => !text.includes(lossReport)).map((text) => ({ kind: 'error', text }));
+  const logged = world.errors
+    .filter((text) => !text.includes(lossReport) && !text.includes(stopReport))
+    .map((text) => ({ kind: 'error', text }));
   return {
     faults: [...tape.faults, ...(judge?.faults ?? []), ...logged],
     effects: [...run.effects, ...tape.effects, ...(judge?.effects ?? [])],
