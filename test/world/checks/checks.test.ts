@@ -42,6 +42,19 @@ it('C11: checked writes that follow each other survive the move into another his
   expect(effects).toContain('in another history: still in effect');
 });
 
+it('C60: a filter through a reference holds while the documents behind it change', { timeout }, async () => {
+  const raceOf = (round: number) =>
+    [
+      [send(0, `change${round}`, 'changeWing', 'blue'), 0],
+      [send(1, `book${round}`, 'bookInWing', 'red'), 200],
+    ] as const;
+
+  const { faults, effects } = await runChecks(storyOf(...[1, 2, 3, 4].flatMap(raceOf)));
+
+  expect(faults).toEqual([]);
+  expect(effects).toContain('void transaction');
+});
+
 it('the judge notices a double booking if queries get no condition', { timeout }, async () => {
   const race = storyOf([send(0, 'one', 'book', 'blue'), 0], [send(1, 'other', 'book', 'blue'), 0]);
 
