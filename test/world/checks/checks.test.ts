@@ -16,9 +16,9 @@ function dropConditionsOnQueries({ replacements }: World): void {
   replacements.set(Summaries.prototype, { in: () => done(0), moved: () => 0 });
 }
 
-const send = (replica: number, id: string, name: Call['name'], room: string): Event => ({
+const send = (replica: number, id: string, name: Call['name'], room: string, to = 10): Event => ({
   ...{ kind: 'send', replica, user: 'ann', basis: 'now', repetition: 'none' },
-  calls: [{ name, id, room, from: 8, to: 9, guest: 'Eve' }],
+  calls: [{ name, id, room, from: 9, to, guest: 'Eve' }],
 });
 
 const storyOf = (...events: readonly (readonly [Event, pauseMilliseconds: number])[]): CheckSchedule => ({
@@ -42,14 +42,26 @@ it('C11: checked writes that follow each other survive the move into another his
   expect(effects).toContain('in another history: still in effect');
 });
 
-it('C60: a filter through a reference holds while the documents behind it change', { timeout }, async () => {
-  const raceOf = (round: number) =>
-    [
-      [send(0, `change${round}`, 'changeWing', 'blue'), 0],
-      [send(1, `book${round}`, 'bookInWing', 'red'), 200],
-    ] as const;
+/** The first of each pair changes what the second reads. Random schedules seldom let just these two meet. */
+const rivals = [
+  ['changeWing', 'bookInWing', 'blue'],
+  ['reprice', 'bookOnBudget', 'red'],
+  ['upgrade', 'bookIfFewPlain', 'green'],
+  ['walkIn', 'countThenPay', 'green'],
+] as const;
 
-  const { faults, effects } = await runChecks(storyOf(...[1, 2, 3, 4].flatMap(raceOf)));
+it('C60: references, sums, implied values and reader() hold in a race', { timeout }, async () => {
+  const races = rivals.flatMap(([change, check, room]) =>
+    [10, 11, 13, 14].flatMap(
+      (to) =>
+        [
+          [send(0, change + to, change, room, to), 0],
+          [send(1, check + to, check, room, to), 100],
+        ] as const,
+    ),
+  );
+
+  const { faults, effects } = await runChecks(storyOf(...races));
 
   expect(faults).toEqual([]);
   expect(effects).toContain('void transaction');
