@@ -31,6 +31,11 @@ export const transactionLimits = {
   keyBlocks: 4_096,
   /** Ids and collection names that are recorded with a key: enough for the results of ten requests. */
   recordedResultBytes: 256,
+  /**
+   * C60. The most documents that a check hashes because its filter cannot be logged exactly: about a millisecond. With
+   * more, it conflicts with any write to them.
+   */
+  hashedNearMatches: 200,
   /** The runs of a commit in a row, while all others wait. Three suffice unless the state changes during each. */
   runsInLine: 8,
   /** How long a write waits for an index, or competes for what it requires. Less than a view lives. */

@@ -23,7 +23,7 @@ const filterKinds = [
   ...(['and', 'or', 'not', 'certain', 'complete'] as const),
   ...(['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'contains', 'in', 'startsWith', 'exists'] as const),
 ];
-const measureKinds = ['count', 'fields', 'documents'] as const;
+const measureKinds = ['count', 'fields', 'documents', 'unseen'] as const;
 
 export function writeQueryConditions(frames: ByteWriter, conditions: readonly QueryCondition[]): void {
   frames.varint(conditions.length);

@@ -25,11 +25,15 @@ export type LoggedFilter =
   | { readonly kind: 'startsWith'; readonly path: Path; readonly value: string }
   | { readonly kind: 'exists'; readonly path: Path; readonly value: boolean };
 
-/** What a match adds to the summary: 1, or a hash of its id with some top-level fields, or with all of them. */
+/**
+ * What a match adds to the summary: 1, or a hash of its id with some top-level fields, or with all of them. With
+ * `unseen`, it adds 1 only if the transaction had not seen its last write.
+ */
 export type Measure =
   | { readonly kind: 'count' }
   | { readonly kind: 'fields'; readonly keys: readonly string[] }
-  | { readonly kind: 'documents' };
+  | { readonly kind: 'documents' }
+  | { readonly kind: 'unseen' };
 
 export interface SummarizedQuery {
   readonly collection: string;

@@ -9,7 +9,7 @@ import type { CounterGuard } from '../counter-guard.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import { isCounterCondition } from '../crdt/counter-conditions.ts';
 import type { Condition } from '../crdt/delta.ts';
-import { type Context, noOthers, type Origin } from '../crdt/version.ts';
+import { type Context, type Head, noOthers, type Origin } from '../crdt/version.ts';
 import { atOnce, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { checksFormat } from '../log/formats.ts';
@@ -192,7 +192,7 @@ export class Attempts {
     if (hasLearntOfChecks(commit, view)) return outdated;
     // While a replica of the previous release runs, the log cannot take checks, and they hold at this replica only.
     const checks = view.hasReads ? format.ask(checksFormat) : 'blocked';
-    commit.conditions = checks === 'written' ? this.#withChecks(view, commit) : view.basis.conditions();
+    commit.conditions = checks === 'written' ? this.#withChecks(view, commit, head) : view.basis.conditions();
     if (checks === 'coming') return order.waitToStage([]) ?? { kind: 'format' };
     const origin = this.#originFor(commit.conditions !== undefined);
     if (origin !== view.origin) {
@@ -203,8 +203,9 @@ export class Attempts {
     return this.#waitAfterRun(commit, view, staged) ?? { kind: 'prepared', view, again, staged };
   }
 
-  #withChecks(view: PrivateView, { wasVoid }: Commit): readonly Condition[] {
-    const { conditions, hasMissed } = conditionsOfChecks(view.ended, this.#options.state, wasVoid);
+  #withChecks(view: PrivateView, { wasVoid }: Commit, seen: Head): readonly Condition[] {
+    const { state } = this.#options;
+    const { conditions, hasMissed } = conditionsOfChecks(view.ended, { state, seen, isRepeated: wasVoid });
     view.basis.hasMissed ||= hasMissed;
     return [...(view.basis.conditions() ?? []), ...conditions];
   }

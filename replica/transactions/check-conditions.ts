@@ -3,6 +3,7 @@
  * the run has read by id or written. The latter covers only the fields that were read or set, so a check of a post's
  * `isLocked` does not compete with its likes.
  */
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { CheckedQuery } from '../checks.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -13,6 +14,7 @@ import {
   type SummarizedQuery,
   summaryMarkDigits,
 } from '../crdt/query-conditions.ts';
+import type { Head } from '../crdt/version.ts';
 import { atOnce } from '../environment/turns.ts';
 import { idPath } from '../query/filters/fields.ts';
 import { loggedFilterOf } from '../query/filters/logged-filter.ts';
@@ -41,8 +43,14 @@ export interface CheckConditions {
   readonly hasMissed: boolean;
 }
 
-export function conditionsOfChecks(run: EndedRun, state: ReplicaState, isRepeated: boolean): CheckConditions {
-  const maker = new ConditionMaker(run, state, isRepeated);
+interface Setting extends Pick<QueryCondition, 'isRepeated'> {
+  readonly state: ReplicaState;
+  /** The head of the log in the transaction's causal context. */
+  readonly seen: Head;
+}
+
+export function conditionsOfChecks(run: EndedRun, setting: Setting): CheckConditions {
+  const maker = new ConditionMaker(run, setting);
   const written = Map.groupBy(run.written, ({ collection }) => collection);
   for (const collection of new Set([...run.reads.keys(), ...written.keys()])) {
     if (isSystemCollection(collection)) continue;
@@ -58,24 +66,48 @@ class ConditionMaker implements CheckConditions {
   hasMissed = false;
   readonly #run: EndedRun;
   readonly #state: ReplicaState;
-  readonly #isRepeated: boolean;
+  readonly #setting: Setting;
 
-  constructor(run: EndedRun, state: ReplicaState, isRepeated: boolean) {
+  constructor(run: EndedRun, setting: Setting) {
     this.#run = run;
-    this.#state = state;
-    this.#isRepeated = isRepeated;
+    this.#state = setting.state;
+    this.#setting = setting;
   }
 
   /** @param keys the fields that were read in the documents of the collection */
   addQuery({ collection, filter, reads }: CheckedQuery, keys: ReadonlySet<string>): void {
     const logged = loggedFilterOf(filter);
+    const isWidened = filter !== undefined && logged !== filter;
     // A logged filter that matches too much cannot tell the true matches, so the fields that decide must stay.
-    const deciding = filter === undefined || logged === filter ? [] : selectionOf(filter, []).fields;
+    const deciding = isWidened ? selectionOf(filter, []).fields : [];
     let measure: Measure = { kind: 'documents' };
     if (reads === 'count' && deciding?.length === 0) measure = { kind: 'count' };
     else if (reads === 'count') measure = this.#fields(collection, deciding);
     else if (reads !== 'all') measure = this.#fields(collection, deciding, selectionOf(undefined, reads).fields, keys);
-    this.#add(collection, logged, measure);
+    if (isWidened) this.#addWidened(collection, logged, measure);
+    else this.conditions.push(this.#conditionOf(collection, logged, measure));
+  }
+
+  /**
+   * An index may have found one name among a million, and the commit must not read all the others. So if the logged
+   * filter has many matches, none of them may change at all: none is unseen, and none is missing from their count.
+   */
+  #addWidened(collection: string, filter: LoggedFilter, measure: Measure): void {
+    const count = this.#conditionOf(collection, filter, { kind: 'count' });
+    if (count.logged <= transactionLimits.hashedNearMatches) {
+      this.conditions.push(this.#conditionOf(collection, filter, measure));
+      return;
+    }
+    const { position, mark } = this.#setting.seen;
+    const unseen = { ...count, measure: { kind: 'unseen' }, mark: mark.slice(0, summaryMarkDigits) } as const;
+    this.conditions.push(count, { ...unseen, position, logged: 0, expected: 0 });
+    // The transaction covers its replica's earlier writes, whether the log takes them or not.
+    const values = [...this.#unloggedIds(collection)];
+    if (values.length > 0) this.#addNamed(collection, values, measure);
+    const counting = summariesOf(count);
+    for (const id of this.#state.undecided.idsIn(collection))
+      this.hasMissed ||=
+        counting.moved(0, { id, before: undefined, after: this.#state.undecided.outcome(collection, id) }) !== 0;
   }
 
   addDocuments(collection: string, { ids, keys, queries }: CollectionReads, written: readonly DocumentOperations[]) {
@@ -83,8 +115,11 @@ class ConditionMaker implements CheckConditions {
     // The run's queries have seen its own writes, so their results also depend on the other fields of these documents.
     const queried = written.length === 0 ? [] : queries.map(keysReadBy);
     const measure = this.#fields(collection, keys, ...queried, ...written.map(keysSetBy));
-    const values = [...new Set([...ids, ...written.map(({ id }) => id)])];
-    this.#add(collection, { kind: 'in', path: idPath, values }, measure);
+    this.#addNamed(collection, [...new Set([...ids, ...written.map(({ id }) => id)])], measure);
+  }
+
+  #addNamed(collection: string, values: readonly string[], measure: Measure): void {
+    this.conditions.push(this.#conditionOf(collection, { kind: 'in', path: idPath, values }, measure));
   }
 
   /** @param lists of top-level keys; undefined stands for all */
@@ -95,26 +130,24 @@ class ConditionMaker implements CheckConditions {
     return { kind: 'fields', keys: [...new Set([...keys, ...implied.flatMap(({ aliases }) => aliases)])] };
   }
 
-  #add(collection: string, filter: LoggedFilter, measure: Measure): void {
+  #conditionOf(collection: string, filter: LoggedFilter, measure: Measure): QueryCondition {
     const { shownAt, durable } = this.#state;
     const implied = impliedFor(filter, collection, durable.implied);
     const query = { collection, filter, implied, measure, mark: shownAt.mark.slice(0, summaryMarkDigits) };
-    const summaries = this.#summariesOf(query);
-    this.conditions.push({ ...query, ...summaries, position: shownAt.position, isRepeated: this.#isRepeated });
+    return { ...query, ...this.#sumsOf(query), position: shownAt.position, isRepeated: this.#setting.isRepeated };
   }
 
   /** The log's summary comes from the log's state itself, so a replica that computes it anew gets the same. */
-  #summariesOf(query: SummarizedQuery): Pick<QueryCondition, 'logged' | 'expected'> {
+  #sumsOf(query: SummarizedQuery): Pick<QueryCondition, 'logged' | 'expected'> {
     const { collection } = query;
-    const { prefix, staging, undecided } = this.#state;
+    const { prefix, undecided } = this.#state;
     const run = this.#run;
-    const summaries = new Summaries(query);
+    const summaries = summariesOf(query);
     const named = summaries.ofNamed((id) => run.formerState(collection, id));
     if (named !== undefined) return { logged: 0, expected: named };
     const logged = atOnce(summaries.in(prefix.documents));
-    const unlogged = [this.#state.journaledIds(collection), staging.pending.touched(collection)];
     let expected = logged;
-    for (const id of new Set([...unlogged, run.changedIds(collection)].flatMap((ids) => [...ids]))) {
+    for (const id of this.#unloggedIds(collection)) {
       const [before, after] = [prefix.state(collection, id), run.stagedState(collection, id)];
       expected = summaries.moved(expected, { id, before, after });
     }
@@ -124,7 +157,17 @@ class ConditionMaker implements CheckConditions {
     }
     return { logged, expected };
   }
+
+  /** The documents that the run may have seen otherwise than the log has them. */
+  #unloggedIds(collection: string): ReadonlySet<string> {
+    const state = this.#state;
+    const lists = [state.journaledIds(collection), state.staging.pending.touched(collection)];
+    return new Set([...lists, this.#run.changedIds(collection)].flatMap((ids) => [...ids]));
+  }
 }
+
+/** A writer has seen all that it summarizes. */
+const summariesOf = (query: SummarizedQuery): Summaries => new Summaries(query, () => false);
 
 const keysReadBy = ({ filter, reads }: CheckedQuery): readonly string[] | undefined =>
   reads === 'all' ? undefined : selectionOf(filter, reads === 'count' ? [] : reads).fields;

@@ -75,7 +75,7 @@ export class EarlierInEntry {
       if (contained && this.#isAhead(condition, position, contained))
         return wasVoid(this.#prefix.documents, log, position) === true;
       const isMet = isQueryCondition(condition)
-        ? (yield* this.#summaryOf(condition)) === condition.expected
+        ? yield* this.#isAsSeen(condition, writer)
         : this.#isMet(condition, written, writer);
       if (!isMet) return true;
     }
@@ -90,15 +90,21 @@ export class EarlierInEntry {
       : holds(condition, state, writer);
   }
 
+  *#isAsSeen(condition: QueryCondition, writer: Writer): Steps<boolean> {
+    // A rollback may have taken a write that the writer saw, and no dot would show that.
+    if (condition.measure.kind === 'unseen' && writer.mayHaveBeenVoid) return false;
+    const summaries = new Summaries(condition, (dot) => dot.log === writer.log && !writer.covers(dot));
+    return (yield* this.#summaryOf(condition, summaries)) === condition.expected;
+  }
+
   /**
    * C60. Usually only the documents that changed since the writer's position are tested. A replica that has just
    * started lacks them, and after a rollback that position is of another history. The query then runs over the whole
    * state, which gives the same number.
    */
-  *#summaryOf(condition: QueryCondition): Steps<number> {
+  *#summaryOf(condition: QueryCondition, summaries: Summaries): Steps<number> {
     const { documents, marks, recent } = this.#prefix;
     const { collection, position, mark } = condition;
-    const summaries = new Summaries(condition);
     const named = summaries.ofNamed((id) => this.state(collection, id));
     if (named !== undefined) return named;
     const formers = marks.at(position)?.startsWith(mark) ? recent.since(collection, position) : undefined;

@@ -9,6 +9,7 @@ import { type ImpliedField, stateWithImplied, storedState } from '../../crdt/imp
 import { nodeAt } from '../../crdt/node.ts';
 import { type LoggedFilter, type SummarizedQuery, summaryModulus } from '../../crdt/query-conditions.ts';
 import { isRemnant } from '../../crdt/unsettled.ts';
+import type { Dot } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { isIdPath } from '../../query/filters/fields.ts';
 import { compileFilter, type Predicate } from '../../query/filters/filter.ts';
@@ -42,10 +43,13 @@ export function impliedFor(filter: LoggedFilter, collection: string, values: Imp
 export class Summaries {
   readonly #query: SummarizedQuery;
   readonly #isMatch: Predicate;
+  readonly #isUnseen: (dot: Dot) => boolean;
 
-  constructor(query: SummarizedQuery) {
+  /** @param isUnseen for the measure `unseen` */
+  constructor(query: SummarizedQuery, isUnseen: (dot: Dot) => boolean) {
     this.#query = query;
     this.#isMatch = compileFilter(query.filter);
+    this.#isUnseen = isUnseen;
   }
 
   /** Undefined unless the filter is a list of ids, whose documents can be looked up in any state. */
@@ -84,6 +88,7 @@ export class Summaries {
     const stored = storedState(state);
     if (!this.#isMatch({ collection, id, state: stateWithImplied(stored, implied) })) return 0;
     if (measure.kind === 'count') return 1;
+    if (measure.kind === 'unseen') return Number(this.#isUnseen(stored.lastStamp));
     const paths = measure.kind === 'fields' ? measure.keys.map((key) => [key]) : [[]];
     const text = canonicalJson([mark, id, isRemnant(stored), paths.map((path) => contentAt(stored, path))]);
     return Number.parseInt(sha256Hex(text).slice(0, 12), 16);
