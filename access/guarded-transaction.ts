@@ -74,8 +74,8 @@ export class GuardedTransaction {
   }
 
   /** @see Transaction.verify */
-  verify(verify: (writer: Pick<DocumentWriter, 'checks'>) => Steps<void>): void {
-    this.#transaction.verify(verify);
+  verify(verify: (writer: GuardedWriter) => Steps<void>): void {
+    this.#transaction.verify((writer) => verify(this.#guarded(writer)));
   }
 
   /** @see Transaction.refresh */

@@ -28,7 +28,7 @@ import { type MigratedWrite, MigratedWrites } from './migrated-writes.ts';
 import { isNamedByHidden } from './named-ids.ts';
 import { removeAndDefer } from './pending-removals.ts';
 import { type Refusal, refusalIn, takenId } from './refusals.ts';
-import { removeWithDependents } from './removal.ts';
+import { removeWithDependents, type UnseenWrites } from './removal.ts';
 import type { Rights } from './rights.ts';
 import type { ServerValues } from './server-values.ts';
 import { goneMeanwhile, ShownRowChecks, type ShownRows } from './shown-rows.ts';
@@ -306,17 +306,21 @@ export class GuardedWriter extends GuardedReader {
   /**
    * False if the principal does not see the document, or if it stays for writes that its client had not seen.
    * @param definitions say what happens to the documents that refer to it
-   * @param mustBeWhole V29. Such writes then cause a PreconditionFailedError
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
-  *remove(collection: string, id: string, definitions: DefinedCollections, mustBeWhole = false): Steps<boolean> {
+  *remove(
+    collection: string,
+    id: string,
+    definitions: DefinedCollections,
+    unseenWrites: UnseenWrites = 'keep',
+  ): Steps<boolean> {
     const before = this.#removable(collection, id);
     if (before === undefined) return false;
     // Verdicts from before the removal do not hold for what it leaves.
     const sight = (one: StoredDocument) => seen(this.rights, one, this.#writer);
     const onWritten = (written: DocumentKey) => this.#touched?.add(written.collection, written.id);
-    const removal = { writer: this.#writer, definitions, sight, mustBeWhole, onWritten };
+    const removal = { writer: this.#writer, definitions, sight, unseenWrites, onWritten };
     const isRemoved = yield* removeWithDependents(before, removal);
     this.forgetSearches();
     return isRemoved;

@@ -308,10 +308,11 @@ export interface Transaction {
    */
   refresh(): void;
   /**
-   * Call it if the first run has failed. Settles once the undecided writes that it has seen are decided.
-   * @throws {TransactionConflictError} one of them may be void, and so may the failure
+   * Call it if the first run has failed.
+   * @returns whether it has seen undecided writes. The failure may then be as void as they are.
+   * @throws {StoreUnavailableError} it has made checks at a replica that is cut off, and so may be out of date
    */
-  confirmFailure(): Promise<void> | undefined;
+  isFailureInDoubt(): boolean;
   /**
    * Releases the version that is read. Must be called in the end, also after a commit; uncommitted writes are dropped.
    */

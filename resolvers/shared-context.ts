@@ -4,6 +4,7 @@ import type { GuardedWriter } from '../access/guarded-writer.ts';
 import type { Principal } from '../access/principal.ts';
 import type { DefinedCollections, Definitions } from '../definitions/definitions.ts';
 import type { Steps } from '../replica/environment/turns.ts';
+import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { FilterOfMany, RequestOfMany, RequestResult } from '../replica/transaction.ts';
 import type { AttachmentReader, Attachments } from '../uploads/records/attachments.ts';
@@ -58,6 +59,8 @@ export interface SharedContext {
     Partial<Pick<RequestMemory, 'roomForFind'>>;
   readonly transaction?: SharedTransaction | undefined;
   readonly device?: DeviceOperation | undefined;
+  /** Whether a tool's removal is the server's choice, which no user could have based on an older version (C61). */
+  readonly isOwnRemoval?: (row: DocumentKey) => boolean;
   readonly mustRemove?: boolean | undefined;
   readonly warnings?: Pick<Warnings, 'name' | 'query'> | undefined;
 }

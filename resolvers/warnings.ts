@@ -1,7 +1,6 @@
 /**
  * Warnings for developers about names that do not exist. The generic API treats an unknown collection or keypath as
- * empty, because any write may create it. So do the reads of custom resolvers. If warnings are on,
- * `extensions.warnings` of the response lists such names.
+ * empty, because any write may create it. If warnings are on, `extensions.warnings` of the response lists such names.
  */
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { pathsOf } from '../access/rule-filter.ts';

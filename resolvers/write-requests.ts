@@ -227,7 +227,7 @@ export const removeDocument = (
   collection: string,
   id: string,
   { definitions, mustRemove }: SharedContext,
-): Steps<boolean> => writer.remove(collection, id, definitions, mustRemove);
+): Steps<boolean> => writer.remove(collection, id, definitions, mustRemove ? 'refuse' : 'keep');
 
 /** How documents of a collection leave: for everybody, or only here. */
 const waysOut = (collection: string, context: SharedContext): Readonly<Record<'remove' | 'evict', TakeAway>> => ({

@@ -2,7 +2,7 @@
  * One attempt of a commit. If staging has changed since the transaction began, it runs the requests once more. It then
  * makes the delta of that version, or says what the commit must wait for. A large transaction takes several turns.
  */
-import { PayloadTooLargeError, TransactionConflictError } from '../../common/errors.ts';
+import { PayloadTooLargeError } from '../../common/errors.ts';
 import { transactionLimits } from '../../common/limits/transactions.ts';
 import { encodeDelta } from '../codec/delta-codec.ts';
 import type { CounterGuard } from '../counter-guard.ts';
@@ -69,20 +69,15 @@ export class Attempts {
     const buildsOn = former && !order.isCutOff ? 'all' : 'none';
     const view = this.#viewOf(base, { origin, earlier, buildsOn, wasChecked: former?.isChecked ?? false });
     const version = this.#version;
-    const { voidCount } = order;
     return {
       view,
       isCurrent: () => version === this.#version,
-      confirmFailure: () => (view.basis.hasBuiltOn ? this.#confirm(voidCount) : undefined),
+      isFailureInDoubt: () => {
+        if (view.hasReads) order.checkAttached();
+        return view.basis.hasBuiltOn;
+      },
       close: () => base.close(),
     };
-  }
-
-  async #confirm(voidCount: number): Promise<void> {
-    const { state, order } = this.#options;
-    await order.waitForDecisions();
-    if (order.voidCount !== voidCount || (order.isCutOff && !state.undecided.isEmpty))
-      throw new TransactionConflictError('this operation has read a write that may not count: send it again');
   }
 
   guardOf(transaction: RequestTransaction): GuardedCommit | undefined {
@@ -227,7 +222,7 @@ export class Attempts {
     }
     const wait = view.basis.hasMissed || view.basis.hasBuiltOn ? this.#decisions() : undefined;
     if (wait) return wait;
-    if (view.basis.hasBuiltOn) this.#options.order.checkAttached();
+    if (view.basis.hasBuiltOn || view.hasReads) this.#options.order.checkAttached();
     throw error;
   }
 

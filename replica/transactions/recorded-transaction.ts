@@ -34,5 +34,7 @@ export class RecordedTransaction implements Transaction {
 
   refresh(): void {}
 
-  confirmFailure(): undefined {}
+  isFailureInDoubt(): boolean {
+    return false;
+  }
 }

@@ -47,8 +47,8 @@ export interface FirstRun {
   readonly view: PrivateView;
   /** Whether a run that began now would find the same. */
   isCurrent(): boolean;
-  /** @see Transaction.confirmFailure */
-  confirmFailure(): Promise<void> | undefined;
+  /** @see Transaction.isFailureInDoubt */
+  isFailureInDoubt(): boolean;
   close(): void;
 }
 
@@ -132,8 +132,8 @@ export class RequestTransaction implements Transaction {
     this.#first = { ...first, close };
   }
 
-  confirmFailure(): Promise<void> | undefined {
-    return this.#first.confirmFailure();
+  isFailureInDoubt(): boolean {
+    return this.#first.isFailureInDoubt();
   }
 
   #checkOpen(): void {

@@ -33,9 +33,6 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   /** By number, of the transactions whose clients wait: whether they were void. */
   readonly #rulings = new Map<number, boolean | undefined>();
 
-  /** How many transactions of this replica the log has voided. */
-  voidCount = 0;
-
   constructor(options: SiteOrderOptions) {
     this.#options = options;
     this.#turns = new DocumentTurns(options.timers);
@@ -109,7 +106,6 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   applied({ delta, isVoid }: PreparedTransaction): void {
     if (delta.conditions === undefined) return;
     if (delta.origin === this.#origin && this.#rulings.has(delta.number)) this.#rulings.set(delta.number, isVoid);
-    if (delta.origin === this.#origin && isVoid) this.voidCount += 1;
     this.#turns.applied(delta, isVoid);
   }
 

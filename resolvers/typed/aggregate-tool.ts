@@ -26,6 +26,7 @@ import {
   typedGroups,
 } from './aggregates.ts';
 import { definitionOf } from './collection-named.ts';
+import { checkOptions } from './tool-options.ts';
 
 export interface ResolverAggregate {
   readonly groups: readonly Readonly<Record<string, unknown>>[];
@@ -47,6 +48,7 @@ export function* aggregateDocuments(
   const { reader } = context;
   const definition = definitionOf(context, collection);
   context.device?.observer?.searched?.(collection, reader.isUnlimited);
+  checkOptions('aggregate', options);
   checkPeriod(options.period);
   const keys = keyFields(definition, options.groupBy ?? []);
   const numeric = numericFields(definition);
@@ -54,7 +56,6 @@ export function* aggregateDocuments(
   const compute = readable.flatMap(({ key, field }) => computationsOf(key, field, computationKinds));
   const args = { ...options, groupBy: keys.map(({ key }) => key) };
   const query = yield* typedAggregates(definition).computingQuery(args, context, compute);
-  context.warnings?.query(query);
   const found = yield* grouped({ groups: (asked) => reader.groups?.(asked) ?? groupsOfRows(reader, asked) }, query);
   const groups = typedGroups(found.groups, found.definition).map((group) => {
     const numbers = Object.fromEntries(readable.map((one) => [one.name, numbersOf(one, group)]));

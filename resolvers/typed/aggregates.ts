@@ -25,7 +25,7 @@ import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
-import { type TypedInput, typedFilter } from './filters.ts';
+import { sightOf, type TypedInput, typedFilter } from './filters.ts';
 import { referencedDocument } from './values.ts';
 
 const exactKinds: readonly string[] = ['int64', 'uint64', 'decimal'];
@@ -93,7 +93,7 @@ export function typedAggregates(definition: CollectionDefinition) {
     compute: readonly Computation[],
   ): Steps<AggregateQuery> {
     const addSearch = checkSearch(definition.name, args, context);
-    const filter = onlyComplete(definition, yield* typedFilter(definition, args.where, context));
+    const filter = onlyComplete(definition, yield* typedFilter(definition, args.where, sightOf(context)));
     return addSearch(queryBy(args, compute, filter));
   }
   const checkedQuery = (args: TypedAggregateArguments, context: SharedContext, info: Info) =>

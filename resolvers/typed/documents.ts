@@ -15,7 +15,7 @@ import type { TypedDocument } from '../nodes.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
-import { type TypedInput, typedFilter, typedOrder } from './filters.ts';
+import { sightOf, type TypedInput, typedFilter, typedOrder } from './filters.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
   encodeGlobalId({ view: 'typed', collection, id });
@@ -35,8 +35,9 @@ export function typedReads(definition: CollectionDefinition) {
   const { name: collection } = definition;
   function* query(args: TypedQueryArguments, context: SharedContext) {
     const addSearch = checkSearch(collection, args, context);
-    const filter = yield* typedFilter(definition, args.where, context);
-    return addSearch({ collection, filter, order: typedOrder(definition, args.orderBy) });
+    const sight = sightOf(context);
+    const filter = yield* typedFilter(definition, args.where, sight);
+    return addSearch({ collection, filter, order: typedOrder(definition, args.orderBy, sight) });
   }
   /** @param condition holds for the documents besides `where` */
   function* pageBy(

@@ -20,6 +20,7 @@ import type { CallingContext } from './resolver-call.ts';
 import type { ResolverDocument } from './resolver-documents.ts';
 import { countDocuments, findDocuments, getDocument, type ResolverQuery, readingIn, shown } from './resolver-writer.ts';
 import { liveBy } from './subscriptions.ts';
+import { checkOptions } from './tool-options.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
 interface ResolverEvent {
@@ -63,9 +64,9 @@ async function openLive(
   collection: string,
   query: TypedLiveArguments = {},
 ): Promise<Source<LiveResult>> {
+  checkOptions('live', query);
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
-  context.warnings?.query(definition);
   return openLiveBy({ definition, sources, open }, context, query.after, { isPersonal: true });
 }
 

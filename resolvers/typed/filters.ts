@@ -14,9 +14,9 @@ import type {
 import { comparedPath, ignoringCase, queriedPath, requestedComparison } from '../../definitions/field-comparison.ts';
 import { documentKeyNamed, keyNamed } from '../../definitions/names.ts';
 import { idsIn } from '../../definitions/reference-paths.ts';
-import { fieldAt, hasItems } from '../../definitions/values.ts';
+import { fieldAt, fieldBelow, hasItems } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import { fieldReader, idPath, isIdPath } from '../../replica/query/filters/fields.ts';
+import { fieldReader, idPath, isIdPath, storedPath } from '../../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -43,6 +43,8 @@ type Fields = Readonly<Record<string, FieldDefinition>>;
 export interface Sight {
   readonly definitions: SharedDefinitions;
   readonly reader: { matching(collection: string, filter: Filter | undefined): Iterable<readonly StoredDocument[]> };
+  /** Set unless the filter is a device's scope, which may be older than the definitions. */
+  readonly refusesUndefined?: boolean;
   /** Learns which documents the filter is read from. */
   readonly followed?: (source: ReadFrom) => void;
   /** Learns from which condition on a top-level field a part of the filter is made. */
@@ -53,6 +55,9 @@ export interface Sight {
    */
   readonly join?: (path: Path, target?: ReadFrom) => Filter;
 }
+
+/** For the filter of a request, or of an app's own code. */
+export const sightOf = ({ definitions, reader }: Sight): Sight => ({ definitions, reader, refusesUndefined: true });
 
 interface Place {
   readonly argument: string;
@@ -140,12 +145,17 @@ function* fieldFilter(
   if (field?.kind === 'reference') return yield* referenceFilter(field, conditions, place);
   const reverse = definition.referencedBy?.find((other) => other.name === name);
   if (field === undefined && reverse !== undefined) return yield* reverseFilter(reverse, conditions, place);
+  if (field === undefined && place.sight.refusesUndefined) throw undefinedField(place.argument, fields);
   if (field?.kind === 'mapOf') return memberComparisons(field.of, conditions, place);
   return comparisons(hasItems(field) ? field.of : field, conditions, {
     ...place,
     path: queriedPath(place.path, field),
   });
 }
+
+/** A misspelt field would match nothing, and so switch a resolver's check off. */
+const undefinedField = (argument: string, fields: Fields): BadUserInputError =>
+  new BadUserInputError(argument, `is not defined: use one of ${Object.keys(fields).join(', ')}`);
 
 /** @param field the field, the items of a list or a set, or the reference whose id is compared */
 const comparisons = (field: FieldDefinition | undefined, { mode, ...conditions }: TypedInput, place: Place): Filter[] =>
@@ -313,12 +323,19 @@ const inputOf = (value: unknown, argument: string): TypedInput => {
 export function typedOrder(
   { fields }: CollectionDefinition,
   inputs: readonly TypedInput[] | null | undefined,
+  { refusesUndefined }: Pick<Sight, 'refusesUndefined'> = {},
 ): readonly OrderField[] {
   // GraphQL makes a list of a single value, but a resolver's own argument comes as it was written.
   if (inputs != null && !Array.isArray(inputs))
     throw new BadUserInputError('orderBy', "must be a list, such as [{ createdAt: 'DESC' }]");
   checkOrderLength(inputs?.length ?? 0);
-  return (inputs ?? []).map((input, index) => orderField(fields, input, `orderBy.${index}`));
+  return (inputs ?? []).map((input, index) => {
+    const order = orderField(fields, input, `orderBy.${index}`);
+    const path = storedPath(order.path);
+    if (refusesUndefined && !isIdPath(path) && fieldBelow({ kind: 'map', fields }, path) === undefined)
+      throw undefinedField(`orderBy.${index}.${formatKeypath(path)}`, fields);
+    return order;
+  });
 }
 
 /** Each input has one member: a direction, or the order of a nested map. */

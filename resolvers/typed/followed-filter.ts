@@ -10,22 +10,22 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { onlyComplete } from '../complete.ts';
-import type { Context } from '../context.ts';
-import { type TypedInput, typedFilter } from './filters.ts';
+import { type Sight, type TypedInput, typedFilter } from './filters.ts';
 
 export interface FollowedFilter extends JoinedFilter {
   /** Reads the filter again; undefined if it follows no references. */
   readonly readFilter: ((find: Find) => Filter | undefined) | undefined;
 }
 
-/** The filter as of the context's version. It holds only for complete documents. @throws {BadUserInputError} */
+/** The filter as of the sight's version. It holds only for complete documents. @throws {BadUserInputError} */
 export function* followedFilter(
   definition: CollectionDefinition,
   where: TypedInput | null | undefined,
-  { definitions, reader }: Pick<Context, 'definitions' | 'reader'>,
+  sight: Sight,
 ): Steps<FollowedFilter> {
+  const { definitions } = sight;
   const sources: ReadFrom[] = [];
-  const filter = yield* typedFilter(definition, where, { definitions, reader, followed: (one) => sources.push(one) });
+  const filter = yield* typedFilter(definition, where, { ...sight, followed: (one) => sources.push(one) });
   const readFilter = (find: Find) => {
     const matching = (collection: string, filter: Filter | undefined) => [find({ collection, filter })];
     return onlyComplete(definition, atOnce(typedFilter(definition, where, { definitions, reader: { matching } })));

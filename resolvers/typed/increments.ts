@@ -33,7 +33,8 @@ export function incrementOperations(
       checkBytes(jsonFromValue(amounts), place);
       return incrementsByKey(field, amounts, place, path);
     }
-    if (typeof by !== 'number') throw new BadUserInputError(place, 'null is not a number to add: leave it out');
+    if (by === null) throw new BadUserInputError(place, 'null is not a number to add: leave it out');
+    if (typeof by !== 'number') throw new BadUserInputError(place, `must be a number, not of the type ${typeof by}`);
     return [{ kind: 'increment', path, by: checkFinite(by, place) } as const];
   });
 }

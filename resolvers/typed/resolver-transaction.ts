@@ -1,7 +1,10 @@
 /** Runs an app's function in the transaction of a mutation: a shared resolver, or what was passed to `transaction`. */
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
+import { TransactionConflictError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
 import { invariant } from '../../common/invariant.ts';
+import { done } from '../../replica/environment/turns.ts';
+import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
@@ -22,16 +25,20 @@ type Run = (tools: MutationTools) => unknown;
  * @param merges true: their reads are no checks
  */
 export function toolsOf(
-  context: Context,
+  context: CallingContext,
   writer: GuardedWriter,
   newId: NewId,
   merges: boolean,
   footprint?: Footprint,
 ): MutationTools {
-  const { transaction, definitions } = context;
+  const { transaction, definitions, device, resolverCall } = context;
   const checks =
     transaction && !merges ? checking(() => writer.checks, transaction.grant, definitions, footprint) : undefined;
-  return writeTools({ ...context, ...checks, reader: writer, memory: new RequestMemory() }, writer, newId);
+  // No device has run such a resolver, so it decides by the present state, unless `optimistic` has named the row.
+  const isOwnRemoval = (row: DocumentKey) =>
+    resolverCall !== undefined && device !== undefined && writer.checks.isChecked && device.showed(row) === undefined;
+  const within = { ...context, ...checks, isOwnRemoval, reader: writer, memory: new RequestMemory() };
+  return writeTools(within, writer, newId);
 }
 
 /** For a shared resolver. */
@@ -106,5 +113,20 @@ function request<Result extends StoredDocument | readonly StoredDocument[]>(
   const footprint = footprintOf(context);
   const write = (writer: GuardedWriter, newId: NewId) =>
     writer.atomically(() => run(notingWrites(toolsOf(context, writer, newId, merges, footprint), footprint)));
-  return transaction.request(seeded(device, write));
+  try {
+    return transaction.request(seeded(device, write));
+  } catch (error) {
+    // The resolver learns of the failure, so a later run of the transaction must have it too.
+    transaction.verify((writer) => done(expectFailure(() => write(writer, () => 'unsaved'))));
+    throw error;
+  }
+}
+
+function expectFailure(write: () => unknown): void {
+  try {
+    write();
+  } catch {
+    return;
+  }
+  throw new TransactionConflictError('the resolver has failed on a state that has changed since: send it again');
 }

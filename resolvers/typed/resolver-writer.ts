@@ -18,6 +18,7 @@ import { definitionOf } from './collection-named.ts';
 import { type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
 import { type ResolverDocument, resolverDocument } from './resolver-documents.ts';
+import { checkOptions } from './tool-options.ts';
 import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
 
 export const shown = (document: StoredDocument, context: SharedContext): ResolverDocument =>
@@ -38,7 +39,6 @@ export interface ResolverQuery extends TypedQueryArguments {
 function* pageOf(context: SharedContext, collection: string, query: ResolverQuery): Steps<Page> {
   const definition = definitionOf(context, collection);
   const request = yield* typedReads(definition).query(query, context);
-  context.warnings?.query(request);
   const filter = onlyComplete(definition, request.filter);
   const cut = checkPage({ first: query.first, offset: query.offset });
   return yield* context.reader.page({ ...request, filter, ...cut, hold: context.memory.roomForFind?.() });
@@ -50,6 +50,7 @@ export function* findDocuments(
   collection: string,
   query: ResolverQuery = {},
 ): Steps<readonly ResolverDocument[]> {
+  checkOptions('find', query);
   context.device?.observer?.searched?.(collection, context.reader.isUnlimited);
   const page = yield* pageOf(context, collection, query);
   if (query.first == null && page.documents.length === queryLimits.pageSize && (yield* page.hasNextPage())) {
@@ -66,8 +67,10 @@ export function* findDocuments(
 export function* countDocuments(
   context: SharedContext,
   collection: string,
-  { where, search }: TypedQueryArguments = {},
+  query: TypedQueryArguments = {},
 ): Steps<number> {
+  checkOptions('count', query);
+  const { where, search } = query;
   return yield* (yield* pageOf(context, collection, { where, search, first: 0 })).totalCount();
 }
 
@@ -101,6 +104,7 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
   },
 
   update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
+    checkOptions('update', changes);
     const update = checkChanges(definitionOf(context, collection), changes, context, id)(writer);
     const named = writableId(writer, checkName(context, collection, id));
     return writer.atomically(() =>
@@ -109,11 +113,15 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
   },
 
   remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
+    checkOptions('remove', options);
     const named = namedId(writer, checkName(context, collection, id));
     const unchanged = checkPrecondition(collection, options)(writer, named);
     const row = { collection, id: named };
     if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row), context.device.doubts);
-    const isRemoved = writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
+    const removal = context.isOwnRemoval?.(row)
+      ? writer.remove(collection, unchanged, context.definitions, 'remove')
+      : removeDocument(writer, collection, unchanged, context);
+    const isRemoved = writer.atomically(() => atOnce(removal));
     if (isRemoved) context.device?.observer?.wrote(row, writer.isUnlimited);
     return isRemoved;
   },

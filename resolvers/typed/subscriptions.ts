@@ -21,7 +21,7 @@ import { selectsOthers } from '../selection.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { type TypedAggregateArguments, typedAggregates } from './aggregates.ts';
 import type { TypedLiveArguments } from './documents.ts';
-import { typedOrder } from './filters.ts';
+import { sightOf, typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
 
 export function typedSubscriptions(definition: CollectionDefinition) {
@@ -55,7 +55,9 @@ export function typedSubscriptions(definition: CollectionDefinition) {
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveAggregateShape>> {
       const addSearch = checkSearch(definition.name, args, context);
-      const { readFilter, ...followed } = await context.turns.run(followedFilter(definition, args.where, context));
+      const { readFilter, ...followed } = await context.turns.run(
+        followedFilter(definition, args.where, sightOf(context)),
+      );
       const query = queryOf(args, info, ['groups', 'changed', 'removed'], followed.filter);
       return openLiveAggregate(
         context,
@@ -85,13 +87,13 @@ export function* liveBy(
 ): Steps<JoinedDefinition<LiveQueryDefinition> & { readonly open: OpenLive }> {
   const rest = {
     collection: definition.name,
-    order: typedOrder(definition, args.orderBy),
+    order: typedOrder(definition, args.orderBy, sightOf(context)),
     first: checkPageSize(args.first, 'first'),
     isCounted,
   };
   const { replica } = context;
   const addSearch = checkSearch(definition.name, args, context);
-  const { readFilter, filter, sources } = yield* followedFilter(definition, args.where, context);
+  const { readFilter, filter, sources } = yield* followedFilter(definition, args.where, sightOf(context));
   const most = readFilter && liveLimits.liveDocuments;
   const present = { definition: addSearch({ ...rest, filter: both(among, filter), most }), sources };
   const open: OpenLive = (next, ended) => {

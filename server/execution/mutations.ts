@@ -178,7 +178,7 @@ export class Mutations {
       // Not awaited here, so that the transaction and its idempotency key are given up during the wait.
       if (indexed !== undefined) return this.#attemptAfter(indexed, mutation);
       if (first.errors !== undefined) {
-        await transaction.confirmFailure();
+        if (transaction.isFailureInDoubt()) await this.#confirmFailure(transaction);
         return 'data' in first ? { errors: first.errors, data: null } : first;
       }
       const checked = checkEffects(context);
@@ -191,6 +191,21 @@ export class Mutations {
     } finally {
       transaction.close();
     }
+  }
+
+  /**
+   * A commit repeats what the resolvers have read and failed at, until no undecided write is among it. This one stops
+   * before its end.
+   * @throws {TransactionConflictError} the resolvers would not fail now
+   */
+  async #confirmFailure(transaction: Transaction): Promise<void> {
+    const confirmed = new Error('the resolvers would fail again');
+    transaction.verify(() => {
+      throw confirmed;
+    });
+    await this.#options.replica.commit(transaction).catch((error: unknown) => {
+      if (error !== confirmed) throw error;
+    });
   }
 
   #contextOf({ request, resolverCalls }: Mutation, reader: DocumentReader, transaction: Transaction): CallingContext {

@@ -1,8 +1,9 @@
 /** C61. All writes of a checked mutation show, or none does, however long ago its client made it. */
 import { beforeEach, expect, it } from 'vitest';
+import { defineCollections } from '../../../definitions/language.ts';
 import { openWorld, pass, settled } from '../../world/present.ts';
 import { World } from '../../world/world.ts';
-import { createRoom, openHotel, read, resolvers, write } from './hotel.ts';
+import { collections, createRoom, openHotel, read, resolvers, write } from './hotel.ts';
 
 beforeEach(openWorld);
 
@@ -66,4 +67,39 @@ it('a device keeps a checked mutation queued while its replica lacks Redis, and 
 
   expect(client.status.get()).toMatchObject({ unsent: [], refused: [{ error: { code: 'TAKEN' } }] });
   expect(await read(site.at(1), 'stays { totalCount }')).toEqual({ stays: { totalCount: 2 } });
+});
+
+it('a server resolver removes what it has found by itself, but not the unseen changes of a row that the user saw', async () => {
+  const definitions = defineCollections(collections, {
+    typeDefs: 'extend type Mutation { leave(id: ID!): Boolean }',
+    serverResolvers: {
+      Mutation: {
+        leave: (_, { id }, { transaction }) =>
+          transaction(({ find, remove }) => {
+            for (const coupon of find('coupons')) remove('coupons', coupon._id);
+            return remove('rooms', id);
+          }),
+      },
+    },
+  });
+  const server = (await openHotel({ collections: definitions, replicas: 1 })).at(0);
+  await write(server, `${createRoom('blue')} ${createRoom('red')}`);
+  const device = await World.present.openDevice({ name: 'ann', server });
+  const optimistic = { leave: ({ id }, { remove }) => remove('rooms', id) };
+  const { client } = device.openTab({ sync: [{ collection: 'rooms' }], optimistic });
+  await client.synced();
+  device.goOffline();
+  for (const id of ['blue', 'red']) await client.execute(`mutation { leave(id: "${id}") }`);
+  await pass(1_000);
+  await write(server, 'upsertCoupon(coupon: { note: "new" }) { __typename }');
+  await write(server, 'updateRoom(id: "red", set: { holder: "Bob" }) { __typename }');
+
+  device.goOnline();
+  await settled();
+
+  expect(client.status.get().refused).toMatchObject([{ error: { message: expect.stringContaining('"red"') } }]);
+  expect(await read(server, 'coupons { totalCount } rooms { nodes { _id } }')).toEqual({
+    coupons: { totalCount: 0 },
+    rooms: { nodes: [{ _id: 'red' }] },
+  });
 });

@@ -59,6 +59,13 @@ export const resolvers = {
       if (count('stays', { where: { guest: { eq: stay.guest, mode: 'INSENSITIVE' } } }) > 0) throw refusal('TAKEN');
       return upsert('stays', stay);
     },
+    bookWithGuest(_, { room, guest }: { room: string; guest: string }, { count, upsert }) {
+      if (count('stays', { where: { guest: { eq: guest, mode: 'INSENSITIVE' } } }) === 0) throw refusal('UNKNOWN');
+      return upsert('stays', { room });
+    },
+    renameGuest(_, { id, guest }: Named & { guest: string }, { get, update }) {
+      return get('stays', id) && update('stays', id, { set: { guest } }).guest;
+    },
     bookByName(_, stay: Stay, { count, upsert }) {
       if (count('stays', { where: { room: { is: { name: { eq: stay.room } } } } }) > 0) throw refusal('TAKEN');
       return upsert('stays', stay);
@@ -108,6 +115,8 @@ const typeDefs = `extend type Mutation {
   bookBySum(room: ID!, from: Int!, to: Int!): Stay
   bookByName(room: ID!, from: Int!, to: Int!): Stay
   bookAsGuest(room: ID!, from: Int!, to: Int!, guest: String = "Ann"): Stay
+  bookWithGuest(room: ID!, guest: String!): Stay
+  renameGuest(id: ID!, guest: String!): String
   append(room: ID!): Stay
   hold(id: ID!, name: String!): Room
   takeBed(id: ID!): Room

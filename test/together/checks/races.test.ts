@@ -70,6 +70,8 @@ it('a replica without Redis refuses a checked mutation, and takes one that merge
 
   expect(await write(site.at(1), stayIn('blue'))).toBe('STORE_UNAVAILABLE');
   expect(await write(site.at(1), stayIn('blue', 1, 2, 'bookAnyway'))).toBe('ok');
+  // The stay that it knows may have been cancelled since.
+  expect(await write(site.at(1), stayIn('blue'))).toBe('STORE_UNAVAILABLE');
   expect(await write(site.at(1), 'rename(id: "blue", name: "Blue")')).toBe('ok');
 });
 
@@ -77,11 +79,10 @@ it('a replica that starts from its checkpoint gives the verdicts of the others, 
   const site = await openHotel({ replicas: 3 });
   await write(site.at(0), `${createRoom('blue')} ${stayIn('blue', 7, 8)}`);
   await settled();
-  site.at(1).freeze();
+  Object.assign(site.at(1).link.conditions, { latency: [900, 900], messageDelay: [900, 900] });
   const late = write(site.at(1), stayIn('blue'));
   await write(site.at(0), stayIn('blue'));
   await site.at(2).restart();
-  site.at(1).resume();
 
   expect(await late).toBe('TAKEN');
   await settled();

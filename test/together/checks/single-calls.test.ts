@@ -2,7 +2,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { defineCollections } from '../../../definitions/language.ts';
 import type { ServerResolvers } from '../../../definitions/server-resolvers.ts';
-import { openWorld, settled } from '../../world/present.ts';
+import { openWorld, pass, settled } from '../../world/present.ts';
 import { asAdmin, collections, createRoom, openHotel, race, read, refusal, write } from './hotel.ts';
 
 let charges = 0;
@@ -76,6 +76,24 @@ const serverResolvers = {
       await charge();
       return transaction(({ upsert }) => upsert('stays', { room: 'blue' }));
     },
+    async payForBed(_, __, { transaction }) {
+      await charge();
+      return transaction(({ get, update }) => {
+        if (!get('rooms', 'blue')?.beds) throw refusal('SOLD_OUT');
+        return update('rooms', 'blue', { increment: { beds: -1 } });
+      });
+    },
+    async bookOrWait(_, __, { transaction }) {
+      try {
+        return transaction(({ get, upsert }) => {
+          if (get('rooms', 'blue')?.isLocked) throw refusal('LOCKED');
+          return upsert('stays', { room: 'blue' });
+        });
+      } catch {
+        await charge();
+        return transaction(({ upsert }) => upsert('stays', { guest: 'waits' }));
+      }
+    },
     async likeIfOpen(_, __, { reader, transaction }) {
       if (reader().get('rooms', 'blue')?.isLocked) throw refusal('LOCKED');
       await charge();
@@ -91,6 +109,7 @@ const definitions = defineCollections(collections, {
   extend type Mutation {
     desk: Desk
     payThenLike: Room, likeThenPay: Receipt, likeIfOpen: Room, holdOutside: Room, bookOutside: Stay
+    payForBed: Room, bookOrWait: Stay
     payThenCount: Int, countThenPay: Int, countInside: Int
   }`,
   serverResolvers,
@@ -143,6 +162,28 @@ it.each([
 
   expect(await race(site.replicas, field, 2)).toEqual({ ok: 1, TRANSACTION_CONFLICT: 3 });
   expect(charges).toBe(4);
+});
+
+it.each([1, 2, 3])('buyers at %i replicas get a bed or the refusal of the app, and no conflict', async (replicas) => {
+  const site = await openRoom(replicas);
+  await write(site.at(0), 'updateRoom(id: "blue", increment: { beds: 3 }) { __typename }');
+  await settled();
+
+  expect(await race(site.replicas, 'payForBed { __typename }', 12 / replicas)).toEqual({ ok: 3, SOLD_OUT: 9 });
+  expect(charges).toBe(12);
+});
+
+it('a failure that the resolver has caught must still hold at the commit', async () => {
+  const server = (await openRoom(1)).at(0);
+  const lock = (is: boolean) => write(server, `updateRoom(id: "blue", set: { isLocked: ${is} }) { __typename }`);
+  await lock(true);
+  expect(await write(server, 'bookOrWait { __typename }')).toBe('ok');
+
+  const waiting = write(server, 'bookOrWait { __typename }');
+  await pass(20);
+  await lock(false);
+
+  expect(await waiting).toBe('TRANSACTION_CONFLICT');
 });
 
 it('a mutation that is committed gets its first result if a field of the later one fails', async () => {

@@ -1,4 +1,4 @@
-/** Nothing checks the types of a custom resolver at run time, so `extensions.warnings` names its misspelt fields. */
+/** Nothing checks the types of a custom resolver at run time, so its tools refuse what is misspelt. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
@@ -27,6 +27,8 @@ export default defineCollections(
       }));
       builder.mutationField('written', (t) =>
         field(t, (context, query) => transaction(context, ({ find }) => find('books', query)).length));
+      builder.mutationField('updated', (t) =>
+        field(t, (context, changes) => transaction(context, ({ update }) => update('books', 'emma', changes)).loans));
       builder.subscriptionField('watched', (t) => t.int({
         args: { query: t.arg.string() },
         subscribe: (_, { query }, context) => live(context, 'books', JSON.parse(query)),
@@ -49,40 +51,47 @@ afterAll(async () => {
   for (const open of [server, folder]) await open?.[Symbol.asyncDispose]();
 });
 
-async function warningsOf(operation: string, field: string, query: object) {
+async function errorOf(operation: string, field: string, query: object) {
   const client = createClient({ url: server.socketUrl, webSocketImpl: WebSocket });
   const answers = client.iterate({
     query: `${operation} ($query: String) { ${field}(query: $query) }`,
     variables: { query: JSON.stringify(query) },
   });
-  const { value } = await answers.next();
+  const { value } = await answers.next().catch((errors) => ({ value: { errors } }));
   await answers.return?.();
   await client.dispose();
-  expect(value.errors).toBeUndefined();
-  return value.extensions?.warnings;
+  return value.errors?.[0].message;
 }
 
 const fields = [
   ['query', 'found'],
   ['query', 'counted'],
+  ['query', 'countedAsAdmin'],
   ['mutation', 'written'],
   ['subscription', 'watched'],
 ] as const;
 
-const warningAbout = (keypath: string) =>
-  expect.stringContaining(`the keypath ${keypath} leads nowhere in 1 documents of books: books is defined with title,`);
+it.each(fields)('refuses a misspelt field in the filter of a %s (%s)', async (operation, field) => {
+  const errorFor = (where: object) => errorOf(operation, field, { where });
 
-it.each(fields)('names a misspelt field in the filter of a %s (%s)', async (operation, field) => {
-  const where = { not: { titel: { eq: 'Emma' } }, size: { units: { eq: 'cm' } } };
-
-  expect(await warningsOf(operation, field, { where })).toEqual([warningAbout('size.units'), warningAbout('titel')]);
+  expect(await errorFor({ not: { titel: { eq: 'Emma' } } })).toMatch(
+    /where.not.titel.* not defined: use one of title,/,
+  );
+  expect(await errorFor({ size: { units: { eq: 'cm' } } })).toMatch(/where.size.units.* use one of unit$/);
+  expect(await errorFor({ shelf: { is: { rom: { eq: 'hall' } } } })).toMatch(/where.shelf.is.rom.* use one of room$/);
 });
 
-it('names a misspelt field in an order', async () => {
-  expect(await warningsOf('query', 'found', { orderBy: [{ titel: 'ASC' }] })).toEqual([warningAbout('titel')]);
+it.each(fields)('refuses a filter outside of `where` in a %s (%s)', async (operation, field) => {
+  expect(await errorOf(operation, field, { title: { eq: 'Emma' } })).toMatch(/title.* not an option of \w+: use where/);
 });
 
-it.each(fields)('is silent about defined fields without values in a %s (%s)', async (operation, field) => {
+it('refuses a misspelt field in an order, a value outside of `set`, and a text as an increment', async () => {
+  expect(await errorOf('query', 'found', { orderBy: [{ titel: 'ASC' }] })).toMatch(/orderBy.0.titel.* not defined/);
+  expect(await errorOf('mutation', 'updated', { title: 'Ema' })).toMatch(/title.* not an option of update: use set/);
+  expect(await errorOf('mutation', 'updated', { increment: { loans: '1' } })).toMatch(/not of the type string/);
+});
+
+it.each(fields)('takes defined fields without values in a %s (%s)', async (operation, field) => {
   const where = {
     _id: { eq: 'emma' },
     loans: { gt: 0 },
@@ -93,9 +102,7 @@ it.each(fields)('is silent about defined fields without values in a %s (%s)', as
     notes: { key: 'ann', eq: 'good' },
   };
 
-  expect(await warningsOf(operation, field, { where, orderBy: [{ loans: 'DESC' }] })).toBeUndefined();
-});
-
-it('tells the caller nothing about what asAdmin has read', async () => {
-  expect(await warningsOf('query', 'countedAsAdmin', { where: { titel: { eq: 'Emma' } } })).toBeUndefined();
+  expect(
+    await errorOf(operation, field, { where, orderBy: [{ loans: 'DESC' }, { size: { unit: 'ASC' } }, { _id: 'ASC' }] }),
+  ).toBeUndefined();
 });
