@@ -21,8 +21,26 @@ export const ofChecks: readonly Mutation[] = [
       find: 'impliedFor(filter, collection, durable.implied)',
       replacement: '[]',
     },
+    {
+      rule: 'C60',
+      what: 'a search among many documents misses a removed match',
+      find: 'this.conditions.push(count, {',
+      replacement: 'this.conditions.push({',
+    },
+    {
+      rule: 'C60',
+      what: 'a search among many documents misses an undecided write',
+      find: 'this.hasMissed ||= counting.moved(',
+      replacement: 'this.hasMissed &&= counting.moved(',
+    },
   ]),
   ...inFile('replica/state/prefix/judging.ts', [
+    {
+      rule: 'C60',
+      what: 'a search among many documents misses an unseen write',
+      find: '&& !writer.covers(dot))',
+      replacement: '&& false)',
+    },
     {
       rule: 'C60',
       what: 'a verdict misses the earlier transactions of its entry',

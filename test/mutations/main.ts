@@ -95,9 +95,9 @@ const suites: readonly Suite[] = [
     title: 'Each guard of checked mutations, left out',
     introduction: [
       'Each mutation leaves out one guard of [checks](../../docs/internals/invariants.md#conditions). The judge that replays the log of a',
-      'story or a random schedule must notice it. The table names the first test that did.',
+      'story or a random schedule must notice it, or else a test of a large collection. The table names the first test that did.',
     ],
-    stages: () => [['test/world/checks/checks.test.ts', '-t', 'C11|C60']],
+    stages: () => [['test/world/checks/checks.test.ts', '-t', 'C11|C60'], ['test/together/checks/large.test.ts']],
   },
 ];
 

@@ -34,6 +34,8 @@ export interface Evidence {
     /** The history in which a transaction first took effect, up to and including it. Empty if it never did. */
     historyUpTo(name: string): readonly Logged[];
   };
+  /** Whether the hotel counts as too large to hash for a search by name. Any rollback then voids that check. */
+  readonly isLarge: boolean;
   /** The names of the transactions that a replica has reported as lost. */
   readonly lost: ReadonlySet<string>;
   /** How often a server resolver has run, by the id of its call. */
@@ -91,7 +93,7 @@ export class Judge {
     const former = this.#evidence.tape.historyUpTo(name);
     if (former.length === 0 || isDeepStrictEqual(former.slice(0, -1), history)) return;
     this.effects.push(`in another history: ${isVoid ? 'void' : 'still in effect'}`);
-    if (!isVoid) return;
+    if (!isVoid || (this.#evidence.isLarge && request.calls.some((call) => call.name === 'bookAsGuest'))) return;
     const turn = new Turn(this.#state, request.user);
     try {
       turn.run(request.calls);

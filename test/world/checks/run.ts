@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { logLimits } from '../../../common/limits/log.ts';
 import { snapshotLimits } from '../../../common/limits/snapshots.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { defineCollections } from '../../../definitions/language.ts';
 import { adminSecret, bearer, jwtSecret } from '../../server/identity/tokens.ts';
 import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
@@ -159,6 +160,8 @@ export async function runChecks(
   allowLoggedError('');
   await using world = await World.open({ seed, isTraced });
   breach?.(world);
+  const isLarge = seed % 2 === 0;
+  if (isLarge) world.replacements.set(transactionLimits, { hashedNearMatches: 0 });
   const tape = new Tape(world);
   const payments = new Map<string, number>();
   const site = await openSite(world, seed, (id) => payments.set(id, (payments.get(id) ?? 0) + 1));
@@ -167,7 +170,7 @@ export async function runChecks(
   const { redis } = site.redis;
   const head = redis.head();
   const log = head ? tape.historyOf(head, redis.snapshots.manifest()?.closedLogs) : [];
-  const judge = played ? new Judge({ ...played, payments, log, tape }) : undefined;
+  const judge = played ? new Judge({ ...played, payments, log, tape, isLarge }) : undefined;
   const logged = world.errors
     .filter((text) => !text.includes(lossReport) && !text.includes(stopReport))
     .map((text) => ({ kind: 'error', text }));
