@@ -20,7 +20,7 @@ const itemBytes = 128;
 
 /** The byte of a kind is its index. */
 const filterKinds = [
-  ...(['and', 'or', 'not', 'certain', 'complete'] as const),
+  ...(['and', 'or', 'not', 'certain'] as const),
   ...(['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'contains', 'in', 'startsWith', 'exists'] as const),
 ];
 const measureKinds = ['count', 'fields', 'documents', 'unseen'] as const;
@@ -52,7 +52,6 @@ function writeFilter(frames: ByteWriter, filter: LoggedFilter): void {
     frames.varint(filter.filters.length);
     for (const member of filter.filters) writeFilter(frames, member);
   } else if ('filter' in filter) {
-    if (filter.kind === 'complete') writeStrings(frames, filter.index);
     writeFilter(frames, filter.filter);
   } else {
     writeStrings(frames, filter.path);
@@ -102,7 +101,6 @@ function readFilter(reader: ByteReader, levels: number): LoggedFilter {
   if (kind === undefined) throw reader.malformed('a filter is of an unknown kind');
   if (kind === 'and' || kind === 'or') return { kind, filters: reader.list(2, readMember) };
   if (kind === 'not' || kind === 'certain') return { kind, filter: readMember() };
-  if (kind === 'complete') return { kind, index: readStrings(reader), filter: readMember() };
   const path = readStrings(reader);
   const value = readOperand(reader);
   if (kind !== 'in' && kind !== 'startsWith' && kind !== 'exists') return { kind, path, value };

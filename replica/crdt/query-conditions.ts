@@ -15,7 +15,6 @@ export type LoggedFilter =
   | { readonly kind: 'and' | 'or'; readonly filters: readonly LoggedFilter[] }
   | { readonly kind: 'not'; readonly filter: LoggedFilter }
   | { readonly kind: 'certain'; readonly filter: LoggedFilter }
-  | { readonly kind: 'complete'; readonly filter: LoggedFilter; readonly index: Path }
   | {
       readonly kind: 'eq' | 'ne' | 'gt' | 'gte' | 'lt' | 'lte' | 'contains';
       readonly path: Path;

@@ -17,10 +17,11 @@ import {
 import type { Head } from '../crdt/version.ts';
 import { atOnce } from '../environment/turns.ts';
 import { idPath } from '../query/filters/fields.ts';
-import { loggedFilterOf } from '../query/filters/logged-filter.ts';
+import type { Filter } from '../query/filters/filter.ts';
+import { loggedFilterOf, withPresenceTests } from '../query/filters/logged-filter.ts';
 import { selectionOf } from '../query/filters/selection.ts';
 import { impliedAt } from '../query/implied-values.ts';
-import { impliedFor, Summaries } from '../state/prefix/summaries.ts';
+import { hasMisfits, impliedFor, Summaries } from '../state/prefix/summaries.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { type CollectionReads, noReads } from './run-checks.ts';
@@ -76,16 +77,27 @@ class ConditionMaker implements CheckConditions {
 
   /** @param keys the fields that were read in the documents of the collection */
   addQuery({ collection, filter, reads }: CheckedQuery, keys: ReadonlySet<string>): void {
-    const logged = loggedFilterOf(filter);
-    const isWidened = filter !== undefined && logged !== filter;
-    // A logged filter that matches too much cannot tell the true matches, so the fields that decide must stay.
-    const deciding = isWidened ? selectionOf(filter, []).fields : [];
-    let measure: Measure = { kind: 'documents' };
-    if (reads === 'count' && deciding?.length === 0) measure = { kind: 'count' };
-    else if (reads === 'count') measure = this.#fields(collection, deciding);
-    else if (reads !== 'all') measure = this.#fields(collection, deciding, selectionOf(undefined, reads).fields, keys);
-    if (isWidened) this.#addWidened(collection, logged, measure);
-    else this.conditions.push(this.#conditionOf(collection, logged, measure));
+    const read = reads === 'count' ? [] : [reads === 'all' ? undefined : selectionOf(undefined, reads).fields, keys];
+    const exact = this.#exactFilter(collection, filter);
+    if (exact === undefined) {
+      // A logged filter that matches too much cannot tell the true matches, so the fields that decide must stay.
+      const measure = this.#fields(collection, selectionOf(filter, []).fields, ...read);
+      this.#addWidened(collection, loggedFilterOf(filter), measure);
+      return;
+    }
+    const measure = reads === 'count' ? ({ kind: 'count' } as const) : this.#fields(collection, ...read);
+    this.conditions.push(this.#conditionOf(collection, exact, measure, filter));
+  }
+
+  /** Undefined if no logged filter has just the same matches. */
+  #exactFilter(collection: string, filter: Filter | undefined): LoggedFilter | undefined {
+    if (filter === undefined) return loggedFilterOf(filter);
+    const present = withPresenceTests(filter);
+    const logged = loggedFilterOf(present);
+    if (logged !== present) return undefined;
+    return present !== filter && atOnce(hasMisfits(this.#state.prefix.documents, collection, filter))
+      ? undefined
+      : logged;
   }
 
   /**
@@ -130,22 +142,28 @@ class ConditionMaker implements CheckConditions {
     return { kind: 'fields', keys: [...new Set([...keys, ...implied.flatMap(({ aliases }) => aliases)])] };
   }
 
-  #conditionOf(collection: string, filter: LoggedFilter, measure: Measure): QueryCondition {
+  /** @param asked the filter that the run has used, for which the indexes are made */
+  #conditionOf(collection: string, filter: LoggedFilter, measure: Measure, asked?: Filter): QueryCondition {
     const { shownAt, durable } = this.#state;
     const implied = impliedFor(filter, collection, durable.implied);
     const query = { collection, filter, implied, measure, mark: shownAt.mark.slice(0, summaryMarkDigits) };
-    return { ...query, ...this.#sumsOf(query), position: shownAt.position, isRepeated: this.#setting.isRepeated };
+    return {
+      ...query,
+      ...this.#sumsOf(query, asked),
+      position: shownAt.position,
+      isRepeated: this.#setting.isRepeated,
+    };
   }
 
   /** The log's summary comes from the log's state itself, so a replica that computes it anew gets the same. */
-  #sumsOf(query: SummarizedQuery): Pick<QueryCondition, 'logged' | 'expected'> {
+  #sumsOf(query: SummarizedQuery, asked: Filter | undefined): Pick<QueryCondition, 'logged' | 'expected'> {
     const { collection } = query;
     const { prefix, undecided } = this.#state;
     const run = this.#run;
     const summaries = summariesOf(query);
     const named = summaries.ofNamed((id) => run.formerState(collection, id));
     if (named !== undefined) return { logged: 0, expected: named };
-    const logged = atOnce(summaries.in(prefix.documents));
+    const logged = atOnce(summaries.in(prefix.documents, asked));
     let expected = logged;
     for (const id of this.#unloggedIds(collection)) {
       const [before, after] = [prefix.state(collection, id), run.stagedState(collection, id)];

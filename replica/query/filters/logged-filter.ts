@@ -19,6 +19,22 @@ const never: LoggedFilter = { kind: 'or', filters: [] };
 export const loggedFilterOf = (filter: Filter | undefined): LoggedFilter =>
   filter === undefined ? always : approximated(filter, always, loggedFilterDepth);
 
+/**
+ * Nearly every typed query tests completeness (D12), which depends on the definitions. This asks only that the fields
+ * have values, so it also matches the documents with a value of a wrong kind.
+ */
+export function withPresenceTests(filter: Filter): Filter {
+  if (filter.kind === 'complete') return presenceTest(filter.filter);
+  if (!('filters' in filter)) return filter;
+  const filters = filter.filters.map(withPresenceTests);
+  return filters.every((member, place) => member === filter.filters[place]) ? filter : { ...filter, filters };
+}
+
+function presenceTest(filter: Filter): Filter {
+  if (filter.kind === 'passes') return { kind: 'exists', path: filter.path, value: true };
+  return 'filters' in filter ? { ...filter, filters: filter.filters.map(presenceTest) } : filter;
+}
+
 /** @param unknown stands for a test that cannot be logged: `always`, and `never` beneath a negation */
 function approximated(filter: Filter, unknown: LoggedFilter, levels: number): LoggedFilter {
   if (isLoggable(filter, levels)) return filter;
@@ -31,7 +47,7 @@ function approximated(filter: Filter, unknown: LoggedFilter, levels: number): Lo
 }
 
 function isLoggable(filter: Filter, levels: number): filter is LoggedFilter {
-  if (levels === 0 || filter.kind === 'masked' || filter.kind === 'passes') return false;
+  if (levels === 0 || filter.kind === 'masked' || filter.kind === 'passes' || filter.kind === 'complete') return false;
   if ('filters' in filter) return filter.filters.every((member) => isLoggable(member, levels - 1));
   if ('filter' in filter) return isLoggable(filter.filter, levels - 1);
   return isLoggablePath(filter.path) && isEncodable(filter.kind === 'in' ? filter.values : filter.value);

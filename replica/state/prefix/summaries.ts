@@ -7,17 +7,19 @@ import { documentExists, stampsInNode, valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { type ImpliedField, stateWithImplied, storedState } from '../../crdt/implied.ts';
 import { nodeAt } from '../../crdt/node.ts';
-import { type LoggedFilter, type SummarizedQuery, summaryModulus } from '../../crdt/query-conditions.ts';
+import { type SummarizedQuery, summaryModulus } from '../../crdt/query-conditions.ts';
 import { isRemnant } from '../../crdt/unsettled.ts';
 import type { Dot } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { isIdPath } from '../../query/filters/fields.ts';
-import { compileFilter, type Predicate } from '../../query/filters/filter.ts';
+import { compileFilter, type Filter, type Predicate } from '../../query/filters/filter.ts';
+import { withPresenceTests } from '../../query/filters/logged-filter.ts';
 import { everything, selectionOf } from '../../query/filters/selection.ts';
 import { type ImpliedValues, impliedAt } from '../../query/implied-values.ts';
 import type { DocumentReader } from '../../query/indexes/document-reader.ts';
 import { allIn } from '../../query/indexes/scan.ts';
 import { countMatches, matching } from '../../query/plans/matching.ts';
+import { indexesOfExceptions } from '../../query/plans/settled-entries.ts';
 import { canonicalJson } from '../../values/canonical-json.ts';
 import { jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
@@ -33,11 +35,23 @@ export interface Difference {
 }
 
 /** The implied values on which a filter depends. */
-export function impliedFor(filter: LoggedFilter, collection: string, values: ImpliedValues): readonly ImpliedField[] {
+export function impliedFor(filter: Filter, collection: string, values: ImpliedValues): readonly ImpliedField[] {
   const all = values.fieldsOf(collection);
   if (all.length === 0) return all;
   const { fields } = selectionOf(filter, []);
   return fields === undefined ? all : impliedAt(all, fields);
+}
+
+/** Whether a filter has fewer matches in the log's state than the same one `withPresenceTests`. */
+export function* hasMisfits(documents: PrefixDocuments, collection: string, filter: Filter): Steps<boolean> {
+  const reader = readerOf(documents);
+  const listsNone = (path: Path) => {
+    const index = reader.index(collection, path);
+    return index !== undefined && index.countWhile((key) => key !== true) === index.length;
+  };
+  if (indexesOfExceptions(filter).every(listsNone)) return false;
+  const matches = yield* countMatches(reader, collection, filter);
+  return matches !== (yield* countMatches(reader, collection, withPresenceTests(filter)));
 }
 
 export class Summaries {
@@ -60,9 +74,12 @@ export class Summaries {
     return ids.values().reduce((summary, id) => added(summary, this.#termOf(id, stateOf(id))), 0);
   }
 
-  /** The summary of the log's state. It uses an index if there is one, which changes no answer (L21). */
-  *in(documents: PrefixDocuments): Steps<number> {
-    const { collection, filter, implied, measure } = this.#query;
+  /**
+   * The summary of the log's state. It uses an index if there is one, which changes no answer (L21).
+   * @param filter has the query's matches in this state
+   */
+  *in(documents: PrefixDocuments, filter: Filter = this.#query.filter): Steps<number> {
+    const { collection, implied, measure } = this.#query;
     const reader = readerOf(documents);
     // Indexes have this replica's implied values, which differ from the writer's during some deploys.
     const isPlannable = sameImplied(implied, impliedFor(filter, collection, documents.implied));

@@ -14,7 +14,7 @@ const filter: LoggedFilter = {
     { kind: 'or', filters: comparisons },
     { kind: 'not', filter: { kind: 'startsWith', path: ['owner', 'name'], value: 'A' } },
     { kind: 'certain', filter: { kind: 'in', path: ['color'], values: ['red', null] } },
-    { kind: 'complete', index: ['\u0000incomplete', 'ab'], filter: { kind: 'exists', path: ['make'], value: true } },
+    { kind: 'exists', path: ['make'], value: true },
   ],
 };
 
@@ -44,5 +44,6 @@ export const checkedDelta: Delta = {
     counting,
     { ...named, measure: { kind: 'fields', keys: ['doors'] }, expected: 2 ** 48 - 1, isRepeated: true },
     { ...named, measure: { kind: 'documents' } },
+    { ...named, measure: { kind: 'unseen' }, expected: 0 },
   ],
 };
