@@ -39,7 +39,7 @@ export class IndexPatience {
   end(): Promise<void> | undefined {
     const late = this.#late;
     this.#late = undefined;
-    if (late === undefined) return undefined;
+    if (!late?.isRepeatable) return undefined;
     late.isRepeatable = false;
     return late.missed && this.#nextRun(late.missed);
   }
@@ -53,5 +53,23 @@ export class IndexPatience {
     await turns.later();
     // Halfway through a large refresh, a spoke has parts of transactions.
     if (!replica.isWhole) await replica.waitFor(replica.token, operationLimits.tokenWaitMilliseconds);
+  }
+}
+
+/**
+ * A mutation with resolvers that only the server has never starts over, as they may have charged a card. So its first
+ * request scans for lack of an index, and the later ones wait for that index before they begin.
+ */
+export class MissedIndexes {
+  readonly #byOperation = new WeakMap<object, Promise<void>>();
+
+  /** @param reader of a run that has ended */
+  note(operation: object, { lateIndexes }: DocumentReader): void {
+    const built = lateIndexes?.missed?.then(() => void this.#byOperation.delete(operation));
+    if (built) this.#byOperation.set(operation, built);
+  }
+
+  waitOf(operation: object): Promise<void> | undefined {
+    return this.#byOperation.get(operation);
   }
 }

@@ -6,8 +6,8 @@ import type { Replica } from '../../replica/replica.ts';
 export class LogEnd {
   readonly #replica: Pick<Replica, 'catchUp'>;
   readonly #timers: Timers;
-  /** Whether Redis owes an answer for which a caller has waited in vain. Later callers do not wait. */
-  #isOverdue = false;
+  /** How long a caller has waited in vain for an answer that Redis still owes. Only more patient ones wait again. */
+  #waitedInVain = 0;
 
   constructor(replica: Pick<Replica, 'catchUp'>, timers: Timers) {
     this.#replica = replica;
@@ -16,15 +16,15 @@ export class LogEnd {
 
   /** Waits for a limited time. @returns whether the replica has all that the log had */
   reach(milliseconds: number = operationLimits.catchUpMilliseconds): Promise<boolean> {
-    if (this.#isOverdue) return Promise.resolve(false);
+    if (milliseconds <= this.#waitedInVain) return Promise.resolve(false);
     return new Promise((resolve) => {
       const timer = this.#timers.after(milliseconds, () => {
-        this.#isOverdue = true;
+        this.#waitedInVain = Math.max(this.#waitedInVain, milliseconds);
         resolve(false);
       });
       const end = (isCurrent: boolean) => {
         timer[Symbol.dispose]();
-        this.#isOverdue = false;
+        this.#waitedInVain = 0;
         resolve(isCurrent);
       };
       this.#replica.catchUp().then(

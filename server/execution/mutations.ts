@@ -26,7 +26,7 @@ import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
-import { IndexPatience } from './index-patience.ts';
+import { IndexPatience, MissedIndexes } from './index-patience.ts';
 import { upsertsOnly } from './only-erased.ts';
 import { requireRoles } from './present-roles.ts';
 import { finalExtensions, isOnlyAssumedTemporary, RepeatedRefusals } from './repeated-refusals.ts';
@@ -55,6 +55,7 @@ type MutationsOptions = RunnerOptions & { readonly elapsed: () => number };
 export class Mutations {
   readonly #options: MutationsOptions;
   readonly #runner: Runner;
+  readonly #missedIndexes = new MissedIndexes();
   readonly #refusals: RepeatedRefusals;
 
   constructor(options: MutationsOptions, runner: Runner) {
@@ -111,10 +112,13 @@ export class Mutations {
   }
 
   #run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
-    // Without patience, a read that lacks its index scans, and the operation never starts over.
-    const patience = operation.runsServerCode ? undefined : new IndexPatience(this.#options);
-    const resolverCalls = operation.runsServerCode ? new Map() : undefined;
-    return this.#attempt({ operation, request, earlier, patience, resolverCalls });
+    if (!operation.runsServerCode) {
+      const patience = new IndexPatience(this.#options);
+      return this.#attempt({ operation, request, earlier, patience, resolverCalls: undefined });
+    }
+    const mutation = { operation, request, earlier, patience: undefined, resolverCalls: new Map() };
+    const indexed = this.#missedIndexes.waitOf(operation);
+    return indexed ? this.#attemptAfter(indexed, mutation) : this.#attempt(mutation);
   }
 
   #attempt(mutation: Mutation): Promise<Result> {
@@ -174,6 +178,7 @@ export class Mutations {
       // Only a mutation that pauses keeps its drafts while others make theirs.
       if (!(executed instanceof Promise)) sharing[Symbol.dispose]();
       const first = executed instanceof Promise ? await executed : executed;
+      if (resolverCalls) this.#missedIndexes.note(operation, transaction.reader);
       const indexed = patience?.end();
       // Not awaited here, so that the transaction and its idempotency key are given up during the wait.
       if (indexed !== undefined) return this.#attemptAfter(indexed, mutation);

@@ -48,6 +48,8 @@ export default defineCollections({
       ],
       remove: [role('moderator'), signedIn({ workspace: { is: owner }, createdBy: me })],
     },
+    // The tests edit issues at replicas that are cut off.
+    merges: true,
     beforeCommit({ before, after, get }) {
       if (!after?.assignee || after.assignee === before?.assignee) return undefined;
       if (get('memberships', after.assignee)?.workspace === after.workspace) return undefined;

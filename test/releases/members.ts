@@ -111,7 +111,8 @@ export class ExportedTypes implements Disposable {
   #askFor(type: Type): readonly Step[] {
     const checker = this.#checker;
     if (type.isUnionType() || type.isIntersectionType()) return type.getTypes().flatMap((one) => this.#stepsFrom(one));
-    if (type.isTypeParameter()) return this.#stepsFrom(checker.getBaseConstraintOfType(type));
+    if (type.isTypeParameter() || type.isIndexedAccessType())
+      return this.#stepsFrom(checker.getBaseConstraintOfType(type));
     // A branch that is conditional again may recur without end.
     if (type.isConditionalType())
       return [type.getTrueType(), type.getFalseType()].flatMap((one) =>

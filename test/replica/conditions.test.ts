@@ -46,7 +46,7 @@ describe('an embedded site', () => {
     const store = await open({ folder });
     await store.close();
 
-    expect([store.replica.siteFormat, await folderFormat(folder)]).toEqual([6, 6]);
+    expect([store.replica.siteFormat, await folderFormat(folder)]).toEqual([7, 7]);
   });
 
   it('C1: takes a large transaction, beside small ones at the same sequence', async () => {
@@ -71,13 +71,13 @@ describe('an embedded site', () => {
     await embedded.close();
 
     const moved = await open({ folder, redisUrl: redis.url });
-    await expect.poll(() => moved.replica.siteFormat, { timeout: 20_000 }).toBe(6);
+    await expect.poll(() => moved.replica.siteFormat, { timeout: 20_000 }).toBe(7);
     await moved.close();
     await using other = await open({ redisUrl: redis.url, name: 'b' });
     await send(other.replica, numbering('t2'));
 
     await expect(send(other.replica, coding('t2', 'x'))).rejects.toThrow(CodeTakenError);
-    expect([shownAt(other.replica), await folderFormat(folder)]).toEqual([{ last: 2, problem: undefined }, 5]);
+    expect([shownAt(other.replica), await folderFormat(folder)]).toEqual([{ last: 2, problem: undefined }, 6]);
   });
 });
 

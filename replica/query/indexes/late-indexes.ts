@@ -22,7 +22,7 @@ export class LateIndexes {
   readonly builds: IndexBuilds;
   /** Set by an owner who looks at `missed` after the work, and then discards its result and runs it again. */
   isRepeatable = false;
-  /** The wait for an index for which work was abandoned. A resolver may have caught the error. */
+  /** The wait for an index for which work was abandoned, or has scanned. A resolver may have caught the error. */
   missed: Promise<void> | undefined;
 
   constructor(builds: IndexBuilds) {
@@ -37,8 +37,8 @@ export class LateIndexes {
     const built = this.builds.hurry(index);
     if (built === undefined) return false;
     if (yield* pausedUntil(built)) return true;
-    if (!this.isRepeatable) return false;
     this.missed ??= built;
+    if (!this.isRepeatable) return false;
     throw new UnbuiltIndexError(index, 'this operation needs');
   }
 }

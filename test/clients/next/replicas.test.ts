@@ -25,6 +25,8 @@ it('a page has the write that another replica has just confirmed', async () => {
   await using world = await World.open();
   const { renderer, render, add } = await openSite(world);
 
+  // An ordinary query does not wait this long.
+  Object.assign(renderer.link.conditions, { latency: [100, 100] });
   await add('new');
 
   expect(textsIn(await renderer.ask(listNotes, {}, asAdmin))).toEqual(['of ann', 'of bob']);

@@ -53,7 +53,7 @@ describe('events and cursors', () => {
     const other = await openStore({ redisUrl: redis.url });
     await other.replica.ready;
 
-    expect([other.replica.siteFormat, waitingAt(other.replica)]).toEqual([6, waitingAt(moved.replica)]);
+    expect([other.replica.siteFormat, waitingAt(other.replica)]).toEqual([7, waitingAt(moved.replica)]);
     await Promise.all([moved.close(), other.close()]);
   });
 });

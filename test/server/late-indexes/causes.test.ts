@@ -115,6 +115,28 @@ it(
 );
 
 it(
+  'a server resolver is not called twice for an index: its first request scans, and the next one waits',
+  async () => {
+    await using folder = await temporaryFolder();
+    const turns = new HeldBuilds();
+    await using server = await deployed(folder.path, 'index', turns);
+    using _ = turns;
+    using reads = watchReads();
+    const call = async () => (await server.ask('mutation { countCall }', {}, admin)).data;
+
+    expect(await call()).toEqual({ countCall: 1 });
+    reads.reset();
+    const next = call();
+    expect((await server.ask(newIssue, {}, await user('u1'))).errors).toEqual([]);
+    expect(reads.records).toBeLessThan(few);
+    turns.release();
+
+    expect(await next).toEqual({ countCall: 2 });
+  },
+  timeout,
+);
+
+it(
   'no write scans after an import, at either replica, after a restart during the merge, or after a load',
   async () => {
     await using redis = await startRedisWithLog();

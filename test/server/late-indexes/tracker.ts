@@ -28,6 +28,7 @@ const member = { memberships: { some: { user: { eq: claim('sub') } } } };
 const inMyTeam = signedIn({ team: { is: member } });
 const onMyIssue = signedIn({ issue: { is: { team: { is: member } } } });
 const everyAction = (rule) => ({ read: rule, create: rule, update: rule, remove: rule });
+let calls = 0;
 export default defineCollections({
   teams: collection('Team', { name: string() }, { access: { read: signedIn(member) } }),
   memberships: collection('Membership', { team: reference('teams', { reverse: 'memberships' }), user: string({ index: true }) }),
@@ -43,21 +44,30 @@ export default defineCollections({
   ),
 }, {
   api: { generic: true, nonNull: ${added === 'required'} },
-  extend(builder, { reader, transaction }) {
-    builder.queryField('withCode', (t) => t.int({
-      args: { code: t.arg.string({ required: true }) },
-      resolve: (_, { code }, context) => reader(context).count('issues', { where: { code: { eq: code } } }),
-    }));
-    builder.mutationField('noteCount', (t) => t.field({
-      type: 'Team',
-      args: { where: t.arg({ type: 'IssueFilter', required: true }) },
-      resolve: (_, { where }, context) => transaction(context, ({ count, update }) => {
+  typeDefs: 'extend type Mutation { noteCount(where: IssueFilter!): Team }',
+  resolvers: {
+    Mutation: {
+      noteCount(_, { where }, { count, update }) {
         let name = 'unknown';
         try {
           name = String(count('issues', { where }));
         } catch {}
         return update('teams', 't0', { set: { name } });
-      }),
+      },
+    },
+  },
+  extend(builder, { reader, transaction }) {
+    builder.queryField('withCode', (t) => t.int({
+      args: { code: t.arg.string({ required: true }) },
+      resolve: (_, { code }, context) => reader(context).count('issues', { where: { code: { eq: code } } }),
+    }));
+    builder.mutationField('countCall', (t) => t.int({
+      resolve(_, __, context) {
+        const { name } = transaction(context, ({ count, update }) =>
+          update('teams', 't0', { set: { name: String(count('issues', { where: { points: { eq: 7 } } })) } }));
+        calls += Number(name);
+        return calls;
+      },
     }));
   },
 });`;
