@@ -198,9 +198,9 @@ export class Attempts {
     return this.#waitAfterRun(commit, view, staged) ?? { kind: 'prepared', view, again, staged };
   }
 
-  #withChecks(view: PrivateView, { wasVoid }: Commit, seen: Head): readonly Condition[] {
-    const { state } = this.#options;
-    const { conditions, hasMissed } = conditionsOfChecks(view.ended, { state, seen, isRepeated: wasVoid });
+  #withChecks(view: PrivateView, { transaction, wasVoid }: Commit, seen: Head): readonly Condition[] {
+    const setting = { state: this.#options.state, seen, generatedIds: transaction.generatedIds, isRepeated: wasVoid };
+    const { conditions, hasMissed } = conditionsOfChecks(view.ended, setting);
     view.basis.hasMissed ||= hasMissed;
     return [...(view.basis.conditions() ?? []), ...conditions];
   }

@@ -48,11 +48,14 @@ interface Setting extends Pick<QueryCondition, 'isRepeated'> {
   readonly state: ReplicaState;
   /** The head of the log in the transaction's causal context. */
   readonly seen: Head;
+  /** No other transaction knows these, so their documents need no condition. */
+  readonly generatedIds: ReadonlySet<string>;
 }
 
 export function conditionsOfChecks(run: EndedRun, setting: Setting): CheckConditions {
   const maker = new ConditionMaker(run, setting);
-  const written = Map.groupBy(run.written, ({ collection }) => collection);
+  const known = [...run.written].filter(({ id }) => !setting.generatedIds.has(id));
+  const written = Map.groupBy(known, ({ collection }) => collection);
   for (const collection of new Set([...run.reads.keys(), ...written.keys()])) {
     if (isSystemCollection(collection)) continue;
     const reads = run.reads.get(collection) ?? noReads();
@@ -95,9 +98,8 @@ class ConditionMaker implements CheckConditions {
     const present = withPresenceTests(filter);
     const logged = loggedFilterOf(present);
     if (logged !== present) return undefined;
-    return present !== filter && atOnce(hasMisfits(this.#state.prefix.documents, collection, filter))
-      ? undefined
-      : logged;
+    const isWider = present !== filter && atOnce(hasMisfits(this.#state.prefix.documents, collection, filter));
+    return isWider ? undefined : logged;
   }
 
   /**
@@ -117,9 +119,9 @@ class ConditionMaker implements CheckConditions {
     const values = [...this.#unloggedIds(collection)];
     if (values.length > 0) this.#addNamed(collection, values, measure);
     const counting = summariesOf(count);
-    for (const id of this.#state.undecided.idsIn(collection))
-      this.hasMissed ||=
-        counting.moved(0, { id, before: undefined, after: this.#state.undecided.outcome(collection, id) }) !== 0;
+    const { undecided } = this.#state;
+    for (const id of undecided.idsIn(collection))
+      this.hasMissed ||= counting.moved(0, { id, before: undefined, after: undecided.outcome(collection, id) }) !== 0;
   }
 
   addDocuments(collection: string, { ids, keys, queries }: CollectionReads, written: readonly DocumentOperations[]) {

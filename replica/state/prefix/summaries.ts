@@ -47,7 +47,7 @@ export function* hasMisfits(documents: PrefixDocuments, collection: string, filt
   const reader = readerOf(documents);
   const listsNone = (path: Path) => {
     const index = reader.index(collection, path);
-    return index !== undefined && index.countWhile((key) => key !== true) === index.length;
+    return index !== undefined && (index.length === 0 || index.keyAt(index.length - 1) !== true);
   };
   if (indexesOfExceptions(filter).every(listsNone)) return false;
   const matches = yield* countMatches(reader, collection, filter);
