@@ -9,8 +9,8 @@ import { followRemoval, hasUnseenDependents } from './dependents.ts';
 import { givenLeaves, removeNamed, type Sight } from './remnants.ts';
 
 /**
- * What becomes of the writes that the client of a backdated removal had not seen. `refuse` is for a device or an adapter,
- * which can report that to its user (V29).
+ * What becomes of the writes that the client of a backdated removal had not seen. `refuse` is for a device or an
+ * adapter, which can report that to its user (V29).
  */
 export type UnseenWrites = 'keep' | 'refuse' | 'remove';
 

@@ -48,7 +48,7 @@ export interface Sight {
   /** Learns which documents the filter is read from. */
   readonly followed?: (source: ReadFrom) => void;
   /** Learns from which condition on a top-level field a part of the filter is made. */
-  readonly translated?: (filter: Filter, condition: TypedInput) => void;
+  readonly translated?: ((filter: Filter, condition: TypedInput) => void) | undefined;
   /**
    * Gives a filter in place of the ids that would be read behind a reference.
    * @param target what must hold for the document at the keypath; undefined for a reverse field
@@ -57,7 +57,12 @@ export interface Sight {
 }
 
 /** For the filter of a request, or of an app's own code. */
-export const sightOf = ({ definitions, reader }: Sight): Sight => ({ definitions, reader, refusesUndefined: true });
+export const sightOf = ({ definitions, reader, translated }: Sight): Sight => ({
+  definitions,
+  reader,
+  translated,
+  refusesUndefined: true,
+});
 
 interface Place {
   readonly argument: string;

@@ -87,10 +87,8 @@ it('a custom resolver that names a field or a collection that is not defined is 
   expect(await api.run(product)).toEqual({
     product: { isThere: false, misspelt: null, notOfMap: null, maybeNull: 'Lamp' },
   });
-  expect(await api.run('{ noField { title } noOrder { title } }')).toEqual({
-    noField: [],
-    noOrder: [{ title: 'Lamp' }],
-  });
+  expect(await api.refused('{ noField { title } }')).toMatchObject({ argument: 'where.titel' });
+  expect(await api.refused('{ noOrder { title } }')).toMatchObject({ argument: 'orderBy.0.titel' });
   expect(await api.run('{ otherType { title } }')).toEqual({ otherType: null });
   expect((await api.answer('{ noCollection { title } }')).errors).toMatchObject([{ message: 'Unexpected error' }]);
   expect(await api.refused('mutation { wrongValue { title } }')).toMatchObject({ argument: 'document.title' });

@@ -131,7 +131,8 @@ type AnyDocument = AnyFields & { readonly _id: string };
 type AnyGroup = AnyFields & { readonly key: AnyFields; readonly count: number };
 
 /** The tools of a mutation, for definitions that the compiler does not know. */
-export interface AnyTools extends Pick<MutationTools<Sources>, 'principal' | 'locate' | 'globalId' | 'fileUrl' | 'now'> {
+export interface AnyTools
+  extends Pick<MutationTools<Sources>, 'principal' | 'locate' | 'globalId' | 'fileUrl' | 'now'> {
   get(collection: string, id: string | null | undefined): AnyDocument | undefined;
   find(collection: string, query?: object): readonly AnyDocument[];
   count(collection: string, query?: object): number;

@@ -1,5 +1,6 @@
 /** C61. All writes of a checked mutation show, or none does, however long ago its client made it. */
 import { beforeEach, expect, it } from 'vitest';
+import type { Optimistic } from '../../../clients/client/api/collection-types.ts';
 import { defineCollections } from '../../../definitions/language.ts';
 import { openWorld, pass, settled } from '../../world/present.ts';
 import { World } from '../../world/world.ts';
@@ -85,7 +86,7 @@ it('a server resolver removes what it has found by itself, but not the unseen ch
   const server = (await openHotel({ collections: definitions, replicas: 1 })).at(0);
   await write(server, `${createRoom('blue')} ${createRoom('red')}`);
   const device = await World.present.openDevice({ name: 'ann', server });
-  const optimistic = { leave: ({ id }, { remove }) => remove('rooms', id) };
+  const optimistic: Optimistic = { leave: ({ id }, { remove }) => remove('rooms', id) };
   const { client } = device.openTab({ sync: [{ collection: 'rooms' }], optimistic });
   await client.synced();
   device.goOffline();
