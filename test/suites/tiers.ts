@@ -52,6 +52,8 @@ export const alwaysInAll: readonly string[] = [
   'test/device/like-the-server.test.ts',
   'test/replica/codec/document-codec.test.ts',
   'test/replica/crdt/convergence.test.ts',
+  'test/together/checks/races.test.ts',
+  'test/together/checks/single-calls.test.ts',
   // Real Redis
   'test/replica/forgetting/redis.test.ts',
   'test/replica/log/',
