@@ -43,7 +43,8 @@ async function open(options: Partial<ClientOptions>) {
   const site = await openChat(world);
   const token = await tokenOf({ sub: 'ann' });
   const device = await world.openDevice({ name: 'ann', token, server: site.at(0) });
-  const renderer = (await world.openDevice({ name: 'next', token, server: site.at(0) })).openTab();
+  // The Next.js server keeps no rows, so each of its results has a causality token.
+  const renderer = (await world.openDevice({ name: 'next', token, server: site.at(0) })).openTab({ autoSync: false });
   async function visit() {
     const tab = device.openTab(options);
     for (const query of [top, ninth, loud]) await tab.client.execute(query);
@@ -53,6 +54,7 @@ async function open(options: Partial<ClientOptions>) {
   }
   async function render(query = top) {
     const { data, extensions } = await renderer.client.execute(print(query));
+    expect(extensions.source).toBe('server');
     return { data, extensions: { causality: extensions.causality, renderedFor: userOf('ann') } };
   }
   function openPage() {
