@@ -20,7 +20,7 @@ describe("The tracker's backend", () => {
 
   it('bypasses the rules only for accounts and invitations', async () => {
     const [, ...parts] = (await source()).split('asAdmin(').reverse();
-    const fields = parts.map((before) => [...before.matchAll(/(\w+): t\.(?!arg)/g)].at(-1)?.[1]);
+    const fields = parts.map((before) => [...before.matchAll(/^ {4}(\w+): /gm)].at(-1)?.[1]);
     expect(fields.sort()).toEqual(['acceptInvitation', 'signIn', 'signUp']);
   });
 
