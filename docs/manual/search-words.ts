@@ -99,6 +99,7 @@ export const searchWords: Readonly<Record<string, string>> = {
   'guide/view-as': 'impersonate denied forbidden',
   'guide/postgresql': 'Postgres SQL analytics reporting warehouse',
   'guide/in-your-application': 'embed middleware Express Fastify Hono',
+  'guide/bookings': 'calendar reservation appointment slot double booking overlap serializable transaction',
   'guide/pothos': 'extend code-first schema builder',
   'guide/plugins': 'Envelop Yoga Sentry',
   'guide/federation': 'subgraph gateway microservices',
