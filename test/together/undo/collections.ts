@@ -49,6 +49,8 @@ export default defineCollections(
       },
       {
         access: { ...all(member), create: signedIn({ ...inMyTeam, createdBy: me }) },
+        // Members change tasks at replicas that are cut off, which would refuse a checked write.
+        merges: true,
         beforeCommit: ({ before, after }) =>
           before?.text === 'final' && after?.text !== 'final' ? { code: 'FINAL', message: 'it is final' } : undefined,
       },
