@@ -200,11 +200,14 @@ describe('a site that 0.4.0 ran without nonNull, whose rule tests a field that a
     await using proxy = await startProxy(redis);
     const site = newRedisSite();
     const stale = { ...site, ...newSite(), REPLICA_ID: 'stale', REDIS_URL: `redis://127.0.0.1:${proxy.port}` };
+    // While the release runs, the site keeps its format.
+    await using released = await v4.start(await settingsOf(site, first));
     {
       await using server = await openServer(await settingsOf(stale, { ...first, api: 'nonNull: false' }));
       await store(server, { _id: 'news', audience: 'ALL' });
     }
-    await storeDiary(v4, site);
+    await store(released, { _id: 'diary', author: 'ada' });
+    await released.stop();
     proxy.cut();
 
     await using server = await listenServer(await settingsOf(stale));
