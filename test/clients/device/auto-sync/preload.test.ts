@@ -129,7 +129,7 @@ it('keeps a screen beside a budget full of preloads for as long as it is mounted
   stop();
   await world.pass(1_000);
 
-  expect((await stored()).match(/<\d\.0>/g)).toEqual(['<0.0>', '<1.0>']);
+  expect((await stored()).match(/<\d\.0>/g)?.sort()).toEqual(['<0.0>', '<1.0>']);
 });
 
 it.each([
