@@ -62,18 +62,26 @@ export function prepareCustomFields(
 ): void {
   for (const type of Object.values(schema.getTypeMap())) {
     if (isAbstractType(type) && !generated.getType(type.name)) prepareAbstract(type, schema);
-    if (!isObjectType(type) || type.name.startsWith('__')) continue;
-    const former = generated.getType(type.name);
-    const known = isObjectType(former) ? former.getFields() : {};
-    // A type whose generated `id` was renamed still inherits a field of that name from Node.
-    const isGenerated = (name: string) => Object.hasOwn(known, name) && names.generated(name, type.name) === name;
-    for (const field of Object.values(type.getFields()))
-      if (isGenerated(field.name)) unwrap(field);
-      else prepare(field, `${type.name}.${field.name}`, contextOf);
+    if (isObjectType(type) && !type.name.startsWith('__')) prepareObject(type, generated, names, contextOf);
   }
   for (const type of Object.values(schema.getTypeMap()).filter(isInterfaceType))
     markInterface(type, schema, !generated.getType(type.name));
   showAppObjects(schema, generated, names);
+}
+
+function prepareObject(
+  type: GraphQLObjectType,
+  generated: GraphQLSchema,
+  names: ApiNames,
+  contextOf: ServerContexts,
+): void {
+  const former = generated.getType(type.name);
+  const known = isObjectType(former) ? former.getFields() : {};
+  // A type whose generated `id` was renamed still inherits a field of that name from Node.
+  const isGenerated = (name: string) => Object.hasOwn(known, name) && names.generated(name, type.name) === name;
+  for (const field of Object.values(type.getFields()))
+    if (isGenerated(field.name)) unwrap(field);
+    else prepare(field, `${type.name}.${field.name}`, contextOf);
 }
 
 /** `Viewer` needs no help, as its resolvers take the `principal` that an app has. */
@@ -238,18 +246,18 @@ function typed(value: unknown, type: GraphQLType, name: string, context: Context
   if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name, context));
   if (typeof value !== 'object') return value;
   const nullable = getNullableType(type);
-  if (isListType(nullable)) {
-    if (!isIterable(value)) return value;
-    const of = nullable.ofType;
-    const shown = isNonNullType(of) ? [...value].filter((item) => !isIncomplete(item)) : [...value];
-    for (const item of shown)
-      if (item instanceof ResolverDocument) context.memory.hold(ResolverDocument.typed(item).document);
-    return shown.map((item) => typed(item, of, name, context));
-  }
+  if (isListType(nullable)) return isIterable(value) ? typedItems(value, nullable.ofType, name, context) : value;
   // A scalar would send the inner form as it is, with the collection's definition.
   if (!(value instanceof ResolverDocument) || isLeafType(nullable)) return value;
   if (!isAbstractType(nullable) && isRemovalAs(value, nullable.name)) return value;
   return isIncomplete(value) && !isNonNullType(type) ? null : ResolverDocument.typed(value);
+}
+
+function typedItems(items: Iterable<unknown>, type: GraphQLType, name: string, context: Context): unknown[] {
+  const shown = isNonNullType(type) ? [...items].filter((item) => !isIncomplete(item)) : [...items];
+  for (const item of shown)
+    if (item instanceof ResolverDocument) context.memory.hold(ResolverDocument.typed(item).document);
+  return shown.map((item) => typed(item, type, name, context));
 }
 
 const isIncomplete = (value: unknown): boolean =>

@@ -91,20 +91,30 @@ function* documentFilter(definition: CollectionDefinition, input: TypedInput, pl
   const { and, or, not, ...conditions } = input;
   const plain = plainConditions(definition.fields, conditions, place.argument);
   const filters = yield* fieldsFilter(definition, definition.fields, plain, place);
-  for (const [kind, given] of Object.entries({ and, or })) {
-    if (given === undefined) continue;
-    const argument = `${place.argument}.${kind}`;
-    const members: Filter[] = [];
-    for (const [index, member] of filled(listOf(given, argument), argument).entries()) {
-      if (kind === 'and' ? isLeftOut(member) : member === undefined) continue;
-      members.push(yield* memberFilter(definition, member, within(place, `${kind}.${index}`)));
-    }
-    if (kind === 'or') filters.push({ kind, filters: filled(members, argument) });
-    else if (members.length > 0) filters.push({ kind: 'and', filters: members });
+  const all = and === undefined ? [] : yield* memberFilters(definition, 'and', and, place);
+  if (all.length > 0) filters.push({ kind: 'and', filters: all });
+  if (or !== undefined) {
+    const alternatives = yield* memberFilters(definition, 'or', or, place);
+    filters.push({ kind: 'or', filters: filled(alternatives, `${place.argument}.or`) });
   }
   if (not !== undefined)
     filters.push({ kind: 'not', filter: yield* memberFilter(definition, not, within(place, 'not')) });
   return allOf(filters);
+}
+
+function* memberFilters(
+  definition: CollectionDefinition,
+  kind: 'and' | 'or',
+  list: unknown,
+  place: Place,
+): Steps<Filter[]> {
+  const argument = `${place.argument}.${kind}`;
+  const filters: Filter[] = [];
+  for (const [index, member] of filled(listOf(list, argument), argument).entries()) {
+    if (kind === 'and' ? isLeftOut(member) : member === undefined) continue;
+    filters.push(yield* memberFilter(definition, member, within(place, `${kind}.${index}`)));
+  }
+  return filters;
 }
 
 function* memberFilter(definition: CollectionDefinition, member: unknown, place: Place): Steps<Filter> {
