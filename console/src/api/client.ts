@@ -22,7 +22,7 @@ export interface RequestOptions {
 export interface Answer<Result> {
   readonly data?: Result | null;
   readonly errors?: readonly GraphQLAnswerError[];
-  readonly extensions?: Extensions;
+  readonly extensions?: Extensions & { readonly causality?: { readonly token?: string } };
 }
 
 export interface Observer<Result> {

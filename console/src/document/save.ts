@@ -45,7 +45,7 @@ export async function send(api: Pick<Api, 'request' | 'send'>, save: Save, root:
     if (taken !== undefined) return refused([taken]);
     isSent = true;
     const { data, errors = [], extensions } = await write(api, save);
-    const token = String(Object(extensions?.causality).token ?? '');
+    const token = extensions?.causality?.token ?? '';
     if (data) return { kind: 'saved', document: data.written.document, token };
     const { isTemporary, code } = new RequestError(errors);
     return isTemporary && (save.isInDoubt || codesOfDoubt.includes(code)) ? { kind: 'unknown' } : refused(errors);

@@ -20,7 +20,7 @@ export class OrderedRequests {
     const extensions = { ...more, causality: { token: this.#token } };
     const answer = await this.#api.send(operation, variables, { extensions, signal: this.#signal });
     const data = dataOf(answer);
-    this.#token = Object(answer.extensions?.causality).token;
+    this.#token = answer.extensions?.causality?.token;
     this.firstToken ??= this.#token;
     return data;
   }
