@@ -59,7 +59,7 @@ export interface SharedContext {
     Partial<Pick<RequestMemory, 'roomForFind'>>;
   readonly transaction?: SharedTransaction | undefined;
   readonly device?: DeviceOperation | undefined;
-  /** Whether a tool's removal is the server's choice, which no user could have based on an older version (C61). */
+  /** C61. Whether a server resolver found this row itself. Writes that the user had not seen then block no removal. */
   readonly isOwnRemoval?: (row: DocumentKey) => boolean;
   readonly mustRemove?: boolean | undefined;
   readonly warnings?: Pick<Warnings, 'name' | 'query'> | undefined;

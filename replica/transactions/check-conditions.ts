@@ -46,9 +46,9 @@ export interface CheckConditions {
 
 interface Setting extends Pick<QueryCondition, 'isRepeated'> {
   readonly state: ReplicaState;
-  /** The head of the log in the transaction's causal context. */
+  /** How far the transaction has seen the log. Writes after that position count as unseen. */
   readonly seen: Head;
-  /** No other transaction knows these, so their documents need no condition. */
+  /** The ids that this transaction has made up. No other one can write to them, so they need no condition. */
   readonly generatedIds: ReadonlySet<string>;
 }
 
@@ -92,7 +92,7 @@ class ConditionMaker implements CheckConditions {
     this.conditions.push(this.#conditionOf(collection, exact, measure, filter));
   }
 
-  /** Undefined if no logged filter has just the same matches. */
+  /** The filter in the form that the log stores. Undefined if that form would match more, as for a search. */
   #exactFilter(collection: string, filter: Filter | undefined): LoggedFilter | undefined {
     if (filter === undefined) return loggedFilterOf(filter);
     const present = withPresenceTests(filter);

@@ -19,7 +19,7 @@ export interface Beside {
 export class RunBasis {
   /** Undefined unless the transaction lowers a counter that has a minimum. */
   counters: CounterRun | undefined;
-  /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
+  /** Whether the run has overlooked a write to something that it uses, because the log has yet to accept that write. */
   hasMissed = false;
   /** Whether it has seen an undecided write. */
   hasBuiltOn = false;
@@ -28,7 +28,7 @@ export class RunBasis {
   readonly #onRead: (collection: string, id: string) => void;
   /** The documents of its conditions, as it found them. */
   #required: DocumentMap<FormerState> | undefined;
-  /** The document that was last read from the base: requests read the one that they write several times. */
+  /** A cache of one document, because a request reads the document that it writes several times. */
   #lastCollection: string | undefined;
   #lastId: string | undefined;
   #lastFormer: FormerState = { state: undefined, hidden: false };

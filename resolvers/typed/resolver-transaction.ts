@@ -116,7 +116,7 @@ function request<Result extends StoredDocument | readonly StoredDocument[]>(
   try {
     return transaction.request(seeded(device, write));
   } catch (error) {
-    // The resolver learns of the failure, so a later run of the transaction must have it too.
+    // The resolver may catch this error and act on it. If the commit runs the writes again, this one must fail again.
     transaction.verify((writer) => done(expectFailure(() => write(writer, () => 'unsaved'))));
     throw error;
   }

@@ -59,7 +59,7 @@ export async function correctionsOf(
     const { changes } = await fitting(read, queryLimits.pageSize);
     corrections.take(changes);
     after = changes.token;
-    // `hasMore` cannot tell the last page, as it stays true while others write.
+    // A token with a place is in the middle of the changes. `hasMore` would not do: it stays true while others write.
     if (decodeToken(after, 'token').progress?.place !== undefined) continue;
     const misses = await matches.missesAmong(corrections.rows);
     if (misses === undefined) continue;

@@ -48,7 +48,7 @@ export class SearchMatches {
     this.#query = query;
   }
 
-  /** @returns the rows that do not match; undefined if one was removed or got another text before its verdict */
+  /** @returns the rows that the search does not find; undefined if a row changed while the server was asked about it */
   async missesAmong(rows: readonly Row[]): Promise<readonly Row[] | undefined> {
     if (!this.#query.search?.trim() || rows.length === 0) return [];
     this.#fields ??= await this.#searchedFields();

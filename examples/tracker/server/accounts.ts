@@ -41,7 +41,8 @@ export const accounts = {
     acceptInvitation: (_, { code }: { code: string }, { asAdmin, principal }) =>
       asAdmin().transaction(({ get, remove, upsert }) => {
         const invitation = createHash('sha256').update(code).digest('hex');
-        const [user, found] = [principal.subject, get('invitations', invitation)];
+        const user = principal.subject;
+        const found = get('invitations', invitation);
         // The site removes an expired invitation within a minute, not at once.
         const inviter =
           found?.inviter && Date.parse(found.until ?? '') > Date.now() && get('memberships', found.inviter);

@@ -91,7 +91,7 @@ export class EarlierInEntry {
   }
 
   *#isAsSeen(condition: QueryCondition, writer: Writer): Steps<boolean> {
-    // A rollback may have taken a write that the writer saw, and no dot would show that.
+    // This measure counts only writes that are new to the writer, so it would miss one that a rollback has taken away.
     if (condition.measure.kind === 'unseen' && writer.mayHaveBeenVoid) return false;
     const summaries = new Summaries(condition, (dot) => dot.log === writer.log && !writer.covers(dot));
     return (yield* this.#summaryOf(condition, summaries)) === condition.expected;
