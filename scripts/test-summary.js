@@ -1,11 +1,13 @@
 /**
- * Sums up several JSON reports of Vitest, for those who read only the end of a log: the slowest files, and then
- * `N passed, N failed`.
+ * Sums up several JSON reports of Vitest, for those who read only the end of a log: the slowest files, the tests that
+ * failed, and then `N passed, N failed`.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { basename, relative } from 'node:path';
 
 const listedFiles = 25;
+const listedFailures = 10;
+const linesPerFailure = 8;
 
 const paths = process.argv.slice(2);
 const reports = paths.filter(existsSync).map((path) => JSON.parse(readFileSync(path, 'utf8')));
@@ -19,10 +21,23 @@ for (const file of files.toSorted((one, other) => secondsOf(other) - secondsOf(o
   console.log(`${secondsOf(file).toFixed(0).padStart(5)} s  ${relative('.', file.name)}`);
 }
 
-// A run that ended before its report counts as one failure, and so does a file that failed outside its tests.
 const hasFailed = ({ status }) => status === 'failed';
-const brokenFiles = files.filter((file) => hasFailed(file) && !file.assertionResults.some(hasFailed));
+
+/** A file that failed outside its tests counts as one failure. The report has no message if its process died. */
+function failuresOf(file) {
+  const path = relative('.', file.name);
+  const tests = file.assertionResults.filter(hasFailed);
+  if (tests.length === 0) return [{ name: path, message: file.message || 'Its process ended before its tests.' }];
+  return tests.map((test) => ({ name: `${path} > ${test.fullName}`, message: test.failureMessages.join('\n') }));
+}
+
+const unfinishedRuns = paths
+  .filter((path) => !existsSync(path))
+  .map((path) => ({ name: basename(path, '.json'), message: 'The run ended before it wrote its report.' }));
+const failures = [...unfinishedRuns, ...files.filter(hasFailed).flatMap(failuresOf)];
+for (const { name, message } of failures.slice(0, listedFailures)) {
+  console.log(`\nFAIL ${name}\n${message.split('\n', linesPerFailure).join('\n')}`);
+}
+
 const passed = sum(reports, ({ numPassedTests }) => numPassedTests);
-const failed =
-  sum(reports, ({ numFailedTests }) => numFailedTests) + paths.length - reports.length + brokenFiles.length;
-console.log(`\n${passed} passed, ${failed} failed`);
+console.log(`\n${passed} passed, ${failures.length} failed`);
