@@ -4,13 +4,13 @@ import { secondsOf } from './times.ts';
 export type Tier = 'all' | 'release';
 
 /** A file that took so long waits for the release tier. */
-const longSeconds = 8;
+const longSeconds = 6;
 
 /**
- * What the recorded times of `all` may add up to. Three workers on two processors get through so much in some 20
+ * What the recorded times of `all` may add up to. Three workers on two slow processors get through so much in some 22
  * minutes, and the installations and checks take the rest.
  */
-export const budgetSeconds = 3_400;
+export const budgetSeconds = 3_000;
 
 /** `npm test` runs these files whatever they take, so that it reaches each part of the product. */
 export const alwaysQuick: readonly string[] = [
