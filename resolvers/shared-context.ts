@@ -59,7 +59,10 @@ export interface SharedContext {
     Partial<Pick<RequestMemory, 'roomForFind'>>;
   readonly transaction?: SharedTransaction | undefined;
   readonly device?: DeviceOperation | undefined;
-  /** C61. Whether a server resolver found this row itself. Writes that the user had not seen then block no removal. */
+  /**
+   * Whether a server resolver, not the user's device, chose the row to remove. It chose by the present state, so the
+   * removal is not refused for writes that the user had not seen (C61).
+   */
   readonly isOwnRemoval?: (row: DocumentKey) => boolean;
   readonly mustRemove?: boolean | undefined;
   readonly warnings?: Pick<Warnings, 'name' | 'query'> | undefined;

@@ -77,7 +77,8 @@ function prepareObject(
 ): void {
   const former = generated.getType(type.name);
   const known = isObjectType(former) ? former.getFields() : {};
-  // A type whose generated `id` was renamed still inherits a field of that name from Node.
+  // Where the app has its own `id`, the generated one has another name. The type still inherits an `id` from the
+  // interface Node, so a known name alone does not prove that a field is generated.
   const isGenerated = (name: string) => Object.hasOwn(known, name) && names.generated(name, type.name) === name;
   for (const field of Object.values(type.getFields()))
     if (isGenerated(field.name)) unwrap(field);

@@ -48,7 +48,7 @@ interface Setting extends Pick<QueryCondition, 'isRepeated'> {
   readonly state: ReplicaState;
   /** How far the transaction has seen the log. Writes after that position count as unseen. */
   readonly seen: Head;
-  /** The ids that this transaction has made up. No other one can write to them, so they need no condition. */
+  /** The ids generated for new documents. No other transaction knows them, so these documents need no condition. */
   readonly generatedIds: ReadonlySet<string>;
 }
 

@@ -9,7 +9,7 @@ import type { Undecided } from '../state/undecided.ts';
 import type { FormerState, OpenView } from '../state/views.ts';
 import type { CounterRun } from './counter-run.ts';
 
-/** This replica's undecided transactions. */
+/** This replica's undecided transactions: those that have conditions, which the log has yet to accept or reject. */
 export interface Beside {
   readonly undecided: Undecided;
   /** In which documents a run sees their writes: in none, in those that it requires, or in all that it reads by id. */

@@ -7,7 +7,7 @@ export type Tier = 'all' | 'release';
 const longSeconds = 6;
 
 /**
- * What the recorded times of `all` may add up to. Three workers on two slow processors get through so much in some 22
+ * What the recorded times of `all` may add up to. Three workers on two slow processors get through so much in some 20
  * minutes, and the installations and checks take the rest.
  */
 export const budgetSeconds = 3_000;

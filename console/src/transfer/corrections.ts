@@ -59,7 +59,7 @@ export async function correctionsOf(
     const { changes } = await fitting(read, queryLimits.pageSize);
     corrections.take(changes);
     after = changes.token;
-    // A token with a place is in the middle of the changes. `hasMore` would not do: it stays true while others write.
+    // The token has a `place` to go on from while pages remain. `hasMore` would not do: others' writes keep it true.
     if (decodeToken(after, 'token').progress?.place !== undefined) continue;
     const misses = await matches.missesAmong(corrections.rows);
     if (misses === undefined) continue;
