@@ -1,6 +1,8 @@
 /** Resolvers that read documents: one document, pages of many, and the list of collections. */
 
 import type { GraphQLResolveInfo } from 'graphql';
+import { BadUserInputError } from '../common/errors.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import { shownDefinition } from '../definitions/shown.ts';
 import type { ShownDefinition } from '../definitions/shown-types.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
@@ -60,16 +62,37 @@ export function page(
     ...checkPage(args),
   };
   context.warnings?.query(request);
-  return context.turns.run(countedPage(context, checkSearch(collection, args, context)(request), info));
+  return context.turns.run(countedPage(context, checkSearch(collection, args, context)(request), args, info));
 }
 
 /** The fields of a connection that need none of its documents. */
 const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 
-/** @param info of the field that shows the page */
-export function* countedPage({ reader, memory }: SharedContext, request: PageRequest, info: Info): Steps<Connection> {
-  const isCount = request.first !== 0 && [...selectedFields(info, [])].every((name) => countFields.has(name));
-  return yield* reader.page(isCount ? { ...request, first: 0 } : { ...request, hold: memory.hold });
+/**
+ * @param args and `info` are those of the field that shows the page
+ * @throws {BadUserInputError} the client would take a page for all matches: it gave no size, and does not ask whether there are more
+ */
+export function* countedPage(
+  { reader, memory }: SharedContext,
+  request: PageRequest,
+  args: PageArguments,
+  info: Info,
+): Steps<Connection> {
+  const selected = selectedFields(info, []);
+  const isCount = request.first !== 0 && [...selected].every((name) => countFields.has(name));
+  const page = yield* reader.page(isCount ? { ...request, first: 0 } : { ...request, hold: memory.hold });
+  const expectsAll = (args.first ?? args.last) == null && !selected.has('pageInfo') && !selected.has('totalCount');
+  if (expectsAll) yield* checkWhole(page, request.collection, 'first', 'give it a value, and continue with `pageInfo`');
+  return page;
+}
+
+/** @throws {BadUserInputError} more documents match than the largest page has */
+export function* checkWhole(page: Page, collection: string, argument: string, remedy: string): Steps<void> {
+  if (page.documents.length === queryLimits.pageSize && (yield* page.hasNextPage()))
+    throw new BadUserInputError(
+      argument,
+      `more than ${queryLimits.pageSize} documents of ${collection} match: ${remedy}`,
+    );
 }
 
 export const hasNextPage = (page: Connection, _: unknown, { turns }: SharedContext): MaybePromise<boolean> =>

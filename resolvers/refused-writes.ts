@@ -75,7 +75,7 @@ function* newestFirst({ first, after, spoke }: PageArguments, context: Context, 
   const filter = yield* filterOf(context.reader, spoke);
   const order = ['refusedAt', 'writtenAt'].map((field) => ({ path: [field], direction: 'DESC' }) as const);
   const request = { collection: refusedCollection, filter, order, first, after: after ?? undefined };
-  return yield* countedPage(context, request, info);
+  return yield* countedPage(context, request, { first }, info);
 }
 
 interface Choice {

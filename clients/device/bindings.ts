@@ -186,7 +186,7 @@ function pageResolver(definition: LocalDefinition): Resolver {
     const { length } = reader.reads.scans;
     const request = requests.get(args) ?? { ...atOnce(query(args, context)), ...checkPage(args) };
     if (reader.reads.scans.length === length) requests.set(args, request);
-    return atOnce(countedPage(context, request, info));
+    return atOnce(countedPage(context, request, args, info));
   };
 }
 

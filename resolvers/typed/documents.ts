@@ -48,7 +48,7 @@ export function typedReads(definition: CollectionDefinition) {
   ): Steps<Connection> {
     const { filter, order } = yield* query(args, context);
     const both = onlyComplete(definition, allOf([condition, filter].filter((part) => part !== undefined)));
-    return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, info);
+    return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, args, info);
   }
   return {
     query,

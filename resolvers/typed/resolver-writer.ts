@@ -1,7 +1,5 @@
 /** The helpers of `transaction` in a custom resolver, which an optimistic function gets on a device. */
 
-import { BadUserInputError } from '../../common/errors.ts';
-import { queryLimits } from '../../common/limits/queries.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Page } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -9,6 +7,7 @@ import { checkPage } from '../arguments.ts';
 import { onlyComplete } from '../complete.ts';
 import type { NewId } from '../device-operation.ts';
 import { checkName, hasIn, idNamedBy, namedId, writableId } from '../document-names.ts';
+import { checkWhole } from '../documents.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
 import { removeDocument } from '../write-requests.ts';
@@ -53,13 +52,8 @@ export function* findDocuments(
   checkOptions('find', query);
   context.device?.observer?.searched?.(collection, context.reader.isUnlimited);
   const page = yield* pageOf(context, collection, query);
-  if (query.first == null && page.documents.length === queryLimits.pageSize && (yield* page.hasNextPage())) {
-    const remedy = 'read them in pages with `first` and `offset`, or use `count` or `aggregate`';
-    throw new BadUserInputError(
-      'find',
-      `more than ${queryLimits.pageSize} documents of ${collection} match: ${remedy}`,
-    );
-  }
+  const remedy = 'read them in pages with `first` and `offset`, or use `count` or `aggregate`';
+  if (query.first == null) yield* checkWhole(page, collection, 'find', remedy);
   return page.documents.map((document) => shown(document, context));
 }
 

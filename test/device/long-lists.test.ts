@@ -47,4 +47,34 @@ describe.each(['server', 'device'] as const)('at the %s', (place) => {
     expect((await asker.execute('{ bill { lines { id } } }')).errors?.[0]?.message).toMatch(tooMany);
     expect((await asker.execute('{ a: found(first: 3) b: found(offset: 1) }')).data).toEqual({ a: 3, b: 3 });
   });
+
+  it('a connection without a size fails then, unless its selection tells that there is more', async () => {
+    await using site = await createTestSite({ collections: t.defineCollections(collections) });
+    const ann = site.user('ann');
+    const phone = await ann.device({ sync: [{ collection: 'invoices' }, { collection: 'lines' }] });
+    await phone.goOffline();
+    const asker = place === 'server' ? ann : phone;
+    const add = 'mutation { createLine(line: { invoice: "one" }) { __typename } }';
+    await asker.execute('mutation { createInvoice(invoice: { _id: "one" }) { __typename } }');
+    for (let count = 0; count < 3; count++) await asker.execute(add);
+    expect((await asker.execute('{ lines { nodes { _id } } }')).data.lines.nodes).toHaveLength(3);
+
+    await asker.execute(add);
+
+    for (const query of ['{ lines { nodes { _id } } }', '{ invoice(id: "one") { lines { edges { node { _id } } } } }'])
+      expect((await asker.execute(query)).errors).toMatchObject([
+        { message: expect.stringMatching(/^first: more than 3 documents of lines match/) },
+      ]);
+    const told = await asker.execute(`{
+      sized: lines(first: 3) { nodes { __typename } }
+      paged: lines { nodes { __typename } pageInfo { hasNextPage } }
+      counted: lines { nodes { __typename } totalCount }
+    }`);
+    const nodes = Array(3).fill({ __typename: 'Line' });
+    expect(told.data).toEqual({
+      sized: { nodes },
+      paged: { nodes, pageInfo: { hasNextPage: true } },
+      counted: { nodes, totalCount: 4 },
+    });
+  });
 });
