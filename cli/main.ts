@@ -29,7 +29,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
   backup: ['copy a site with its attachments while it runs', () => import('./commands/backup.ts')],
   restore: ['restore a backup', () => import('./commands/restore.ts')],
   recover: ['rebuild a lost site from the bucket of its snapshots', () => import('./commands/recover.ts')],
-  check: ['compare new definitions with a running server', () => import('./commands/check.ts')],
+  check: ['check settings and definitions before a deploy', () => import('./commands/check.ts')],
   'test-access': ['check your rules against a table of who may do what', () => import('./commands/test-access.ts')],
   'print-schema': ['print the GraphQL schema', () => import('./commands/print-schema.ts')],
   token: ['print a token for development', () => import('./commands/token.ts')],
@@ -75,13 +75,16 @@ try {
 } finally {
   clearInterval(alive);
 }
+// These commands run tideline.config.ts, which may leave a timer or a connection open.
+if (chosen === 'check' || chosen === 'doctor')
+  process.stderr.write('', () => process.stdout.write('', () => process.exit()));
 
 /** Also loads the env files, before a command reads its defaults from the environment. */
 async function readArguments(): Promise<readonly string[]> {
   try {
     const [name = 'serve', ...rest] = takeDotenvOption(process.argv.slice(2));
     // `dev` reads the files itself, again at each change.
-    if (name !== 'dev' && Object.hasOwn(commands, name)) await loadAnyEnvFiles();
+    if (name !== 'dev' && Object.hasOwn(commands, name)) await loadAnyEnvFiles(name);
     return [name, ...rest];
   } catch (error) {
     console.error(messageOf(error));
@@ -90,8 +93,9 @@ async function readArguments(): Promise<readonly string[]> {
 }
 
 /** The check of an env file needs the table of settings, which imports parts of the server. */
-async function loadAnyEnvFiles(): Promise<void> {
+async function loadAnyEnvFiles(command: string): Promise<void> {
   if (!process.env.TIDELINE_DOTENV && !envFilesIn(process.env, process.cwd()).some(existsSync)) return;
-  const { loadEnvFiles } = await import('../server/config/env-files.ts');
-  loadEnvFiles();
+  const { loadEnvFiles, loadEnvFilesAnyway } = await import('../server/config/env-files.ts');
+  if (command === 'check') loadEnvFilesAnyway();
+  else loadEnvFiles();
 }

@@ -15,10 +15,13 @@ export interface Host {
 }
 
 export const attach: unique symbol = Symbol.for('tideline.attach');
+export const checkFit: unique symbol = Symbol.for('tideline.checkFit');
 
 export interface Attachable extends Authenticate {
   /** The server calls it at its start, and disposes of the result at its end. */
   [attach](host: Host): Disposable;
+  /** Lets `tideline check` find, without a server, what `attach` would refuse. @throws {DefinitionError} */
+  [checkFit]?(definitions: Definitions): void;
 }
 
 export const isAttachable = (authenticate: Authenticate | undefined): authenticate is Attachable =>

@@ -51,13 +51,15 @@ export function openPasses(parts: AttachmentParts): Passes {
   };
 }
 
+type Deployment = Pick<AttachmentParts, 'configuration' | 'definitions'>;
+
 /** @throws {ConfigurationError} OFFLINE_PASS_HOURS would have no effect */
-function checkGivesPasses(parts: AttachmentParts): void {
+export function checkGivesPasses(parts: Deployment): void {
   const problem = obstacleOf(parts);
   if (problem !== undefined) throw new ConfigurationError([(name) => `${name('OFFLINE_PASS_HOURS')}: ${problem}`]);
 }
 
-function obstacleOf({ configuration: { hub, identity }, definitions }: AttachmentParts): string | undefined {
+function obstacleOf({ configuration: { hub, identity }, definitions }: Deployment): string | undefined {
   if (hub !== undefined) return 'a spoke learns it from its hub: set it there, and unset it here';
   if (definitions.spokes === undefined)
     return 'only spokes accept passes: add spokes to defineCollections, or unset it';

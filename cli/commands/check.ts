@@ -1,15 +1,14 @@
 /**
- * `tideline check`: says what a deployment of the definitions would change for the clients and the documents of a
- * running server. docs/guide/schema-changes.md, section "Check before you deploy".
+ * `tideline check`: says what would stop the start of a deployment, and what it would change for the clients and the
+ * documents of a running server. docs/guide/schema-changes.md, section "Check before you deploy".
  */
 
 import { Command } from 'commander';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import { isRecord } from '../../common/is-record.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
-import { loadSchema } from '../../schema/load-schema.ts';
 import { accessChanges } from '../check/access-changes.ts';
 import { genericChanges, withLeftOutDocuments } from '../check/api-changes.ts';
 import { argumentChanges } from '../check/argument-changes.ts';
@@ -18,12 +17,12 @@ import { reportOf } from '../check/definition-report.ts';
 import { deployedExposure } from '../check/deployed-exposure.ts';
 import { deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
 import { deployedScopeChanges } from '../check/scope-changes.ts';
+import { type NewApp, startFaults } from '../check/start-faults.ts';
 import { startQuestion } from '../check/start-question.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
 import { Server, UnusableServerError } from '../client/server.ts';
 import { countMatches } from '../client/write-many.ts';
-import { serverDefinitions } from '../site/settings.ts';
 
 interface Options {
   readonly url: string;
@@ -32,52 +31,84 @@ interface Options {
 
 export const command = new Command('check')
   .description(
-    'Compares your definitions with the schema, the rules and the documents of a running server, before you deploy them.',
+    'Before a deploy, lists the faults of your settings and definitions, and compares the definitions with the schema, the rules and the documents of a running server.',
   )
   .addOption(urlOption())
   .option('--fail-on-wider-access', 'also exit with 1 if somebody may see or write more than before')
-  .action(async ({ url, failOnWiderAccess }: Options) => {
+  .action(async (options: Options) => {
     const stopped = stopOnInterrupt();
-    const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });
     try {
-      const definitions = await serverDefinitions();
-      for (const warning of ruleWarnings(definitions)) warn(warning);
-      const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
-      const before = await deployedSchema(server, url);
-      const after = await loadSchema(definitions, warn);
-      const shown = [
-        ...definitionChanges(before, after, closed),
-        ...argumentChanges(before, after),
-        ...genericChanges(before, after),
-      ];
-      const deployed = await deployedDefinitions(server, warn);
-      const exposure = await deployedExposure(server, warn);
-      const ofAccess = exposure && accessChanges(exposure, deployed ?? new Map(), definitions);
-      const found = [
-        ...(ofAccess ?? []),
-        ...withOptionChanges(shown, deployed, definitions),
-        ...(await deployedScopeChanges(server, definitions, warn)),
-      ];
-      const findings = await allFindings(server, definitions, found, stopped);
-      const changes = withLeftOutDocuments(found, findings);
-      console.log(reportOf(changes, findings));
-      const unfit = new Set(findings.map(({ plural }) => plural));
-      const names = definitions.collections.flatMap(({ name, plural, migrate }) =>
-        migrate && unfit.has(plural) ? name : [],
-      );
-      if (names.length > 0)
-        console.log(`\nAfter the deploy, run migrate over these documents: npx tideline migrate ${names.join(' ')}`);
-      const question = exposure && (await startQuestion(server, exposure, definitions, stopped));
-      if (question) console.log(['\nThe server would not start, and say:', ...question].join('\n'));
-      const isHarmful =
-        question !== undefined || changes.some(({ effect }) => effect !== 'additive' && effect !== 'wider');
-      const mayBeWider = ofAccess === undefined || changes.some(({ effect }) => effect === 'wider');
-      process.exitCode = isHarmful || (failOnWiderAccess && mayBeWider) ? 1 : 0;
+      process.exitCode = (await passes(options, stopped)) ? 0 : 1;
     } catch (error) {
       if (!stopped.aborted) throw error;
       process.exitCode = interruptedExitCode;
     }
   });
+
+const wouldNotStart = 'The server would not start, and say:';
+
+async function passes(options: Options, stopped: AbortSignal): Promise<boolean> {
+  const { url, failOnWiderAccess } = options;
+  const { faults, app } = await startFaults(process.env, process.cwd(), warn);
+  const wouldStart = faults.length === 0;
+  if (!wouldStart) console.error([wouldNotStart, ...faults, ''].join('\n'));
+  if (app === undefined) return false;
+  // Before the first deploy, there is nothing to compare with.
+  const mustCompare = command.getOptionValueSource('url') === 'cli' || failOnWiderAccess;
+  if (!mustCompare && !(await answers(url))) {
+    if (wouldStart) console.log('The settings and the definitions have no faults.');
+    console.log(`Nothing was compared: no server answers at ${url}. If one runs elsewhere, name it with --url.`);
+    return wouldStart;
+  }
+  // The check has failed already, so it waits for no server that is away.
+  const patience = wouldStart ? {} : { patienceMilliseconds: 0 };
+  const server = new Server({ url, bearer: adminSecretIn(process.env), stopped, ...patience });
+  return (await passesComparison(server, app, options, stopped)) && wouldStart;
+}
+
+/** A server that is only slow counts as answering, so that the comparison waits for it. */
+const answers = (url: string): Promise<boolean> =>
+  fetch(url, { method: 'OPTIONS', signal: AbortSignal.timeout(commandLimits.clientRequestMilliseconds) }).then(
+    () => true,
+    (error: unknown) => !(error instanceof TypeError),
+  );
+
+async function passesComparison(
+  server: Server,
+  { definitions, schema: after }: NewApp,
+  { url, failOnWiderAccess }: Options,
+  stopped: AbortSignal,
+): Promise<boolean> {
+  const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
+  const before = await deployedSchema(server, url);
+  const shown = [
+    ...definitionChanges(before, after, closed),
+    ...argumentChanges(before, after),
+    ...genericChanges(before, after),
+  ];
+  const deployed = await deployedDefinitions(server, warn);
+  const exposure = await deployedExposure(server, warn);
+  const ofAccess = exposure && accessChanges(exposure, deployed ?? new Map(), definitions);
+  const found = [
+    ...(ofAccess ?? []),
+    ...withOptionChanges(shown, deployed, definitions),
+    ...(await deployedScopeChanges(server, definitions, warn)),
+  ];
+  const findings = await allFindings(server, definitions, found, stopped);
+  const changes = withLeftOutDocuments(found, findings);
+  console.log(reportOf(changes, findings));
+  const unfit = new Set(findings.map(({ plural }) => plural));
+  const names = definitions.collections.flatMap(({ name, plural, migrate }) =>
+    migrate && unfit.has(plural) ? name : [],
+  );
+  if (names.length > 0)
+    console.log(`\nAfter the deploy, run migrate over these documents: npx tideline migrate ${names.join(' ')}`);
+  const question = exposure && (await startQuestion(server, exposure, definitions, stopped));
+  if (question) console.log([`\n${wouldNotStart}`, ...question].join('\n'));
+  const isHarmful = question !== undefined || changes.some(({ effect }) => effect !== 'additive' && effect !== 'wider');
+  const mayBeWider = ofAccess === undefined || changes.some(({ effect }) => effect === 'wider');
+  return !isHarmful && !(failOnWiderAccess && mayBeWider);
+}
 
 const warn = (warning: string): void => console.log(`Warning: ${warning}.\n`);
 

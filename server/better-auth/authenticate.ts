@@ -3,7 +3,7 @@ import type { AuthContext, BetterAuthOptions, Session, User } from 'better-auth'
 import { getSession } from 'better-auth/api';
 import { ConfigurationError, DefinitionError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { type Attachable, attach, type Host } from '../attached.ts';
+import { type Attachable, attach, checkFit, type Host } from '../attached.ts';
 import { otherCredentials, type WithOtherCredentials } from '../identity/other-credentials.ts';
 import type { Authenticate, CookieClaims } from '../identity/settings.ts';
 import { connectionOf } from './adapter.ts';
@@ -62,7 +62,8 @@ export function authenticateWith(auth: Auth, options: AuthenticateOptions = {}):
   }
   const { collection } = modelAt(modelsOf(auth.options), 'session');
   const others = otherCredentialsBy(auth.options, { collection, idOf: (claims) => sessionIds.get(claims) });
-  const members = { [attach]: attachTo, [otherCredentials]: others };
+  const fits = (definitions: Definitions) => checkCollections(auth.options, definitions);
+  const members = { [attach]: attachTo, [checkFit]: fits, [otherCredentials]: others };
   return Object.assign(authenticate, members) satisfies Attachable & WithOtherCredentials;
 }
 

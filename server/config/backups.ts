@@ -44,7 +44,7 @@ export interface Places {
 }
 
 /** The variables whose places contain that of the backups, or are inside it. */
-export function* overlapsWithBackups({ backupTo, dataFolder, bucket, snapshotBucket }: Places) {
+export function* overlapsWithBackups({ backupTo, dataFolder, bucket, snapshotBucket }: Partial<Places>) {
   if (backupTo?.kind === 'folder' && dataFolder && foldersOverlap(dataFolder, backupTo.path)) yield 'DATA_DIR';
   if (backupTo?.kind === 'bucket') {
     if (bucket && bucketsOverlap(bucket, backupTo.bucket)) yield 'BLOB_STORE';

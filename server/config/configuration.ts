@@ -9,13 +9,13 @@ import { conflicts, tlsConflicts } from './conflicts.ts';
 import type { ServerDefinition } from './define-server.ts';
 import type { Environment } from './kinds.ts';
 import { nearMisses } from './near-misses.ts';
-import { commonSettings, processSettings, type Settings } from './settings.ts';
+import { commonSettings, processSettings, type Setting, type Settings } from './settings.ts';
 import { isSet, type Source, textOf } from './source.ts';
 
 /** What a Tideline needs, in its own process or in an application. */
 export type Configuration = Readonly<ReturnType<typeof configurationOf>>;
 
-export type ProcessConfiguration = Readonly<ReturnType<typeof readConfiguration>>;
+export type ProcessConfiguration = Readonly<ReturnType<typeof examineConfiguration>['configuration']>;
 
 /** How clients reach the server, as far as it knows. */
 export interface Listening {
@@ -30,16 +30,34 @@ type Values<Table extends Settings> = {
     | (Table[Key] extends { readonly default: unknown } ? never : undefined);
 };
 
+interface Examined<Read> {
+  /** A setting that cannot be read has its default in it. */
+  readonly configuration: Read;
+  readonly faults: readonly string[];
+}
+
+/** The configuration of a server process. @throws {ConfigurationError} lists every fault, one per line */
+export const readConfiguration = (...given: Parameters<typeof examineConfiguration>): ProcessConfiguration =>
+  withoutFaults(examineConfiguration(...given));
+
+/** @throws {ConfigurationError} lists every fault, one per line */
+export const readCommonSettings = (source: Source, listening: Listening): Configuration =>
+  withoutFaults(examineCommonSettings(source, listening));
+
+function withoutFaults<Read>({ configuration, faults }: Examined<Read>): Read {
+  if (faults.length > 0) throw new ConfigurationError(faults);
+  return configuration;
+}
+
 /**
- * The configuration of a server process.
+ * Reads as much as it can of the configuration of a server process.
  * @param environment usually process.env
  * @param hostName this machine's name, the default for the replica's name
  * @param folder the base of relative paths
  * @param exists whether a file exists; by default every file counts as existing
  * @param definition the default export of tideline.config.ts
- * @throws {ConfigurationError} lists every fault, one per line
  */
-export function readConfiguration(
+export function examineConfiguration(
   environment: Environment,
   hostName: string,
   folder: string,
@@ -47,43 +65,55 @@ export function readConfiguration(
   definition: ServerDefinition = {},
 ) {
   const source = { ...definition, environment, hostName, folder, exists, name: asVariable };
-  const faults: string[] = [];
-  const own = readValues(processSettings, source, faults);
-  faults.push(...tlsConflicts(source));
+  const own = readValues(processSettings, source);
+  const { certificate, key, ...address } = withDefaults(processSettings, source, own.values);
   const isOnLoopback = isLoopback(textOf(processSettings.host, source) ?? '');
-  const common = readCommonSettings(source, { isOnLoopback, hasTls: own?.certificate !== undefined }, faults);
-  if (own === undefined) throw new ConfigurationError(faults);
-  const { certificate, key, ...address } = own;
-  return {
-    ...common,
+  const common = examineCommonSettings(source, { isOnLoopback, hasTls: certificate !== undefined });
+  const configuration = {
+    ...common.configuration,
     ...address,
     definitionsFile: definitionsFileIn(environment, folder, exists),
     certificateFiles: certificate === undefined || key === undefined ? undefined : { certificate, key },
   };
+  return { configuration, faults: [...own.faults, ...tlsConflicts(source), ...common.faults] };
 }
 
-/** @param faults those that were found before @throws {ConfigurationError} lists every fault, one per line */
-export function readCommonSettings(source: Source, listening: Listening, faults: string[] = []): Configuration {
-  const values = readValues(commonSettings, source, faults);
+function examineCommonSettings(source: Source, listening: Listening): Examined<Configuration> {
+  const { values, faults } = readValues(commonSettings, source);
   const isExposed = !listening.isOnLoopback || isSet(source, 'PUBLIC_URL');
-  faults.push(...nearMisses(source), ...conflicts(source, values, isExposed));
-  if (values === undefined || faults.length > 0) throw new ConfigurationError(faults);
-  return configurationOf(values, source, listening, isExposed);
+  return {
+    configuration: configurationOf(withDefaults(commonSettings, source, values), source, listening, isExposed),
+    faults: [...faults, ...nearMisses(source), ...conflicts(source, values, isExposed)],
+  };
 }
 
-/** @returns undefined if it has added faults */
-function readValues<Table extends Settings>(table: Table, source: Source, faults: string[]): Values<Table> | undefined {
-  const before = faults.length;
-  const values = Object.entries(table).map(([key, setting]) => {
+/** The values lack each setting that has a fault. */
+function readValues<Table extends Settings>(table: Table, source: Source) {
+  const faults: string[] = [];
+  const read = Object.entries(table).map(([key, setting]) => {
     try {
-      const text = textOf(setting, source);
-      return { [key]: text === undefined ? undefined : setting.kind.parse(text, source) };
+      return { [key]: valueIn(source, setting) };
     } catch (error) {
       for (const problem of problemsOf(error, source)) faults.push(`${source.name(setting.variable)}: ${problem}`);
       return {};
     }
   });
-  return faults.length === before ? Object.assign({}, ...values) : undefined;
+  const values: Partial<Values<Table>> = Object.assign({}, ...read);
+  return { values, faults };
+}
+
+function withDefaults<Table extends Settings>(table: Table, source: Source, values: Partial<Values<Table>>) {
+  const unset = { ...source, environment: {} };
+  const defaults = Object.entries(table).flatMap(([key, setting]) =>
+    key in values ? [] : { [key]: valueIn(unset, setting) },
+  );
+  const all: Values<Table> = Object.assign({}, ...defaults, values);
+  return all;
+}
+
+function valueIn(source: Source, setting: Setting): unknown {
+  const text = textOf(setting, source);
+  return text === undefined ? undefined : setting.kind.parse(text, source);
 }
 
 function problemsOf(error: unknown, { name }: Source): readonly string[] {

@@ -12,7 +12,7 @@ export const tokenChecks = ['JWT_ISSUER', 'JWT_AUDIENCE', 'JWT_REQUIRED_CLAIMS']
 const onlyForTokens = [...tokenChecks, 'JWT_SUBJECT_CLAIM', 'JWT_BEARER_OPTIONAL'];
 const tokenVariables = [...onlyForTokens, 'JWT_ROLES_CLAIM', 'JWT_CLOCK_TOLERANCE'];
 
-interface Switches extends Places {
+interface AllSwitches extends Places {
   readonly trustedDocumentsOnly: boolean;
   readonly trustedDocumentFiles: readonly string[];
   readonly trustedCollections: readonly string[];
@@ -25,6 +25,9 @@ interface Switches extends Places {
   readonly auditFile: string | undefined;
 }
 
+/** A setting that cannot be read is absent. */
+type Switches = Partial<AllSwitches>;
+
 export function* tlsConflicts(source: Source): Generator<string> {
   const hasKey = isSet(source, 'TLS_KEY_FILE');
   if (hasKey === isSet(source, 'TLS_CERT_FILE')) return;
@@ -32,31 +35,31 @@ export function* tlsConflicts(source: Source): Generator<string> {
   yield `${missing}: is needed with ${given}: set both for TLS, or none`;
 }
 
-/** @param values undefined if some cannot be read @param isExposed whether other machines can reach the server */
-export function* conflicts(source: Source, values: Switches | undefined, isExposed: boolean): Generator<string> {
+/** @param isExposed whether other machines can reach the server */
+export function* conflicts(source: Source, values: Switches, isExposed: boolean): Generator<string> {
   const { name } = source;
   if (source.environment.DATA_DIR?.trim() === '' && !isSet(source, 'REDIS_URL')) {
     yield `${name('DATA_DIR')}: is empty, so nothing would be stored: name a folder, or set ${name('REDIS_URL')} as well`;
   }
-  if (values?.trustedDocumentsOnly && values.trustedDocumentFiles.length + values.trustedCollections.length === 0) {
+  if (values.trustedDocumentsOnly && values.trustedDocumentFiles?.length === 0 && !values.trustedCollections?.length) {
     yield `${name('TRUSTED_DOCUMENTS_ONLY')}: no document would be accepted: name collections in ${name('TRUSTED_COLLECTIONS')}, or a manifest in ${name('TRUSTED_DOCUMENTS')}`;
   }
   if (source.blobStore) yield* blobStoreConflicts(source.blobStore, values);
-  else if (values?.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
+  else if (values.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
     yield `${name('BLOB_REDIRECT')}: there is no bucket to send clients to: name one in ${name('BLOB_STORE')}`;
   }
   for (const store of ['SNAPSHOT_STORE', 'FORMER_SNAPSHOT_STORE'].filter((variable) => isSet(source, variable))) {
     if (!isSet(source, 'REDIS_URL')) {
       yield `${name(store)}: only a site in Redis has snapshots: set ${name('REDIS_URL')} as well, or copy an embedded site to a bucket with npx tideline backup`;
     }
-    if (values?.namespace === '.' || values?.namespace === '..') {
+    if (values.namespace === '.' || values.namespace === '..') {
       yield `${name('NAMESPACE')}: names a folder in the bucket of ${name(store)}, so it needs more than dots`;
     }
   }
   if (isSet(source, 'SEED_FROM') && (!isSet(source, 'REDIS_URL') || source.environment.DATA_DIR?.trim() === '')) {
     yield `${name('SEED_FROM')}: is for a replica with ${name('REDIS_URL')} and ${name('DATA_DIR')}: set both, or restore an embedded site with npx tideline restore`;
   }
-  if (values?.pageFolder !== undefined) yield* pageConflicts(source, values.pageFolder, values);
+  if (values.pageFolder !== undefined) yield* pageConflicts(source, values.pageFolder, values);
   yield* backupConflicts(source, values);
   yield* hubConflicts(source, values);
   yield* functionFaults(source);
@@ -87,13 +90,13 @@ function* pageConflicts(
   yield `${name('PUBLIC_DIR')}: holds ${exposed[0]}, which everybody could then read: name the folder of the built page alone, such as dist`;
 }
 
-function* blobStoreConflicts(store: BlobStore, values: Switches | undefined): Generator<string> {
+function* blobStoreConflicts(store: BlobStore, values: Switches): Generator<string> {
   const missing = blobStoreMethods.filter((method) => typeof store[method] !== 'function');
   if (missing.length > 0) {
     const remedy = store instanceof Promise ? 'await it first' : 'give it each method of docs/guide/blob-stores.md';
     yield `blobStore: the object lacks ${missing.map((method) => `${method}()`).join(', ')}: ${remedy}`;
   }
-  if (values?.redirectsToBucket && typeof store.signedUrl !== 'function') {
+  if (values.redirectsToBucket && typeof store.signedUrl !== 'function') {
     yield 'blobStore: the object lacks signedUrl(): add it, or turn blobRedirect off';
   }
 }
@@ -104,14 +107,13 @@ const risksOfOverlap = {
   SNAPSHOT_STORE: "each would delete the other's files",
 } as const;
 
-function* backupConflicts(source: Source, values: Switches | undefined): Generator<string> {
+function* backupConflicts(source: Source, values: Switches): Generator<string> {
   const { name } = source;
   if (!isSet(source, 'BACKUP_TO')) {
     for (const variable of ['BACKUP_SCHEDULE', 'BACKUP_KEEP'].filter((one) => isSet(source, one)))
       yield `${name(variable)}: no backup would be made: name a folder or s3://bucket/prefix in ${name('BACKUP_TO')}`;
     return;
   }
-  if (values === undefined) return;
   if (values.dataFolder === undefined) {
     yield `${name('BACKUP_TO')}: a backup is a copy of the data folder: set it only at replicas that have a ${name('DATA_DIR')}`;
   }
@@ -120,15 +122,15 @@ function* backupConflicts(source: Source, values: Switches | undefined): Generat
   }
 }
 
-function* hubConflicts(source: Source, values: Switches | undefined): Generator<string> {
+function* hubConflicts(source: Source, values: Switches): Generator<string> {
   const { name } = source;
   const hasUrl = isSet(source, 'HUB_URL');
   if (hasUrl !== isSet(source, 'HUB_TOKEN')) {
     const [given, missing] = hasUrl ? ['HUB_URL', 'HUB_TOKEN'] : ['HUB_TOKEN', 'HUB_URL'];
     yield `${name(missing)}: is needed with ${name(given)}: set both for a spoke, or none`;
-  } else if (values?.adopts && !hasUrl) {
+  } else if (values.adopts && !hasUrl) {
     yield `${name('HUB_ADOPT')}: there is no hub to send documents to: set ${name('HUB_URL')} and ${name('HUB_TOKEN')}`;
-  } else if (values && isSet(source, 'HUB_PROXY') && !values.hubUrl?.startsWith('https:')) {
+  } else if ('hubUrl' in values && isSet(source, 'HUB_PROXY') && !values.hubUrl?.startsWith('https:')) {
     yield `${name('HUB_PROXY')}: carries only TLS: give a ${name('HUB_URL')} with https://, or unset it`;
   }
 }

@@ -7,29 +7,49 @@ import { envFilesIn } from './app-files.ts';
 import type { Environment } from './kinds.ts';
 import { lostSettings } from './settings-file.ts';
 
-/** @throws {ConfigurationError} a named file is missing, or a line with a setting cannot be read */
-export function withEnvFiles(environment: Environment, folder: string): Environment {
-  const files = envFilesIn(environment, folder).filter(isFile);
+interface EnvFiles {
+  readonly variables: Environment;
+  /** One for each line that would not give its variable the value that it shows. */
+  readonly faults: readonly string[];
+}
+
+/** @throws {ConfigurationError} a named file is missing, or a file cannot be read */
+export function readEnvFiles(environment: Environment, folder: string): EnvFiles {
+  const paths = envFilesIn(environment, folder).filter(isFile);
   const named = environment.TIDELINE_DOTENV;
-  if (named && files.length === 0) {
+  if (named && paths.length === 0) {
     throw new ConfigurationError([`--dotenv: there is no file ${resolve(folder, named)}: name an existing env file`]);
   }
-  return Object.assign({}, ...files.map(variablesOf), environment);
+  const files = paths.map(readEnvFile);
+  return {
+    variables: Object.assign({}, ...files.map(({ variables }) => variables)),
+    faults: files.flatMap(({ faults }) => faults),
+  };
+}
+
+/** @throws {ConfigurationError} lists every fault of the files */
+export function withEnvFiles(environment: Environment, folder: string): Environment {
+  const { variables, faults } = readEnvFiles(environment, folder);
+  if (faults.length > 0) throw new ConfigurationError(faults);
+  return { ...variables, ...environment };
 }
 
 /** Adds the variables to `process.env`, where the app's own code reads them too. @throws {ConfigurationError} */
-export function loadEnvFiles(): void {
-  for (const [name, value] of Object.entries(withEnvFiles(process.env, process.cwd()))) process.env[name] ??= value;
+export const loadEnvFiles = (): void => addToProcess(withEnvFiles(process.env, process.cwd()));
+
+/** Like `loadEnvFiles`, for a command that lists the faults of lines itself. @throws {ConfigurationError} */
+export const loadEnvFilesAnyway = (): void => addToProcess(readEnvFiles(process.env, process.cwd()).variables);
+
+function addToProcess(variables: Environment): void {
+  for (const [name, value] of Object.entries(variables)) process.env[name] ??= value;
 }
 
 /** Python's virtual environments are often folders called `.env`. */
 const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
 
-function variablesOf(path: string): object {
+function readEnvFile(path: string): EnvFiles {
   const bytes = bytesOf(path);
-  const faults = lostSettings(bytes, basename(path));
-  if (faults.length > 0) throw new ConfigurationError(faults);
-  return parseEnv(bytes.toString());
+  return { variables: { ...parseEnv(bytes.toString()) }, faults: lostSettings(bytes, basename(path)) };
 }
 
 function bytesOf(path: string): Buffer {
