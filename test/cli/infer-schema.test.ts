@@ -220,3 +220,25 @@ it('stores no password, no count of a list, and nothing that depends on the user
   expect(Object.keys(fields.Photo ?? {})).toEqual(['user', 'userNumber']);
   expect(notes).toContain('User.password is not stored: devices get whole documents');
 });
+
+it.each([
+  ['hasUserLiked: Boolean', false],
+  ['has_user_voted: Boolean!', false],
+  ['userHasLiked: Boolean', false],
+  ['isBookmarked: Boolean', false],
+  ['hasUpvoted: Boolean', false],
+  ['likedByCurrentUser: Boolean', false],
+  ['currentUserVote: Int', false],
+  ['following: Boolean', false],
+  ['following: Int', true],
+  ['createdByUser: String', true],
+  ['isPublished: Boolean', true],
+  ['mystery: Boolean', true],
+])('stores %s, if it is the same for all users: %s', (field, isStored) => {
+  const sdl = `type Thread { id: ID!, title: String, ${field} } type Query { threads: [Thread] }`;
+
+  const { definitions, notes } = proposalOfSchema([new Source(sdl)]);
+
+  expect(definitions.includes(`    ${field.split(':')[0]}: `)).toBe(isStored);
+  expect(notes.join(' ').includes('it seems to depend on the user')).toBe(!isStored);
+});

@@ -10,8 +10,14 @@ import { fieldsOf, type Schema, type SchemaField, type SchemaType } from './sche
 import { type Context, placeIn, shapeOf, timestamp } from './shapes.ts';
 import { idFieldOf, isWrapper, objectTypeOf, rowsOf, storedTypes } from './stored-types.ts';
 
-const aboutViewer =
-  /^(?:viewer|my|isMy|can)[A-Z]|By(?:Me|Viewer)$|^(?:isMe|isMine|isOwner|isLiked|liked|isFollowing|favou?rited)$/;
+/** The words of names whose value depends on who asks, such as `myVote` and `likedByCurrentUser`. */
+const aboutViewer = /^(?:(?:is|has|did|does) )?(?:viewer|current user|my) |^can | by (?:me|you|viewer|current user)$/;
+/** The same for booleans, such as `hasUserLiked`. With another type, `createdByUser` and `following` are stored. */
+const askedOfViewer = [
+  /^(?:is|has|did|does|am) (?:user|i) |^user (?:has|is|can|did) |^follows (?:me|you)$| by user$/,
+  /^is (?:me|mine|owner|author)$/,
+  /^(?:(?:is|has|user) )?(?:liked|(?:up|down)? ?voted|favou?rited|bookmarked|followed|following|reacted)$/,
+];
 const counted = /(?:count|likes|votes|views|score|points|clicks|stars|downloads|karma|stock)$/i;
 const password = /^(?:hashed_?)?password(?:_?(?:hash|digest|salt))?$/i;
 const harmlessDirectives = ['deprecated', 'specifiedBy', 'oneOf'];
@@ -128,7 +134,7 @@ class FieldPlanner {
     if (type?.kind === 'abstract') return `${type.name} has several types: store a reference for each of them`;
     if (type?.kind === 'object' && isWrapper(schema, type)) return `${type.name} only carries other values`;
     if (type !== undefined && this.#context.collections.has(type)) return 'it is a list of lists';
-    if (aboutViewer.test(field.name)) return 'it seems to depend on the user';
+    if (dependsOnViewer(field)) return 'it seems to depend on the user';
     if (password.test(field.name)) return 'devices get whole documents, so keep it in a collection with api: false';
     const reference = this.#linkNamed(withoutId(field.name) ?? /^(.+)Ids$/.exec(field.name)?.[1]);
     if (reference !== undefined) return `the reference ${reference} has the id`;
@@ -168,6 +174,11 @@ class FieldPlanner {
   #hint(field: SchemaField, text: string): void {
     this.#context.report.hints.add(field.node, `${this.#type.name}.${field.name} ${text}`);
   }
+}
+
+function dependsOnViewer({ name, type }: SchemaField): boolean {
+  const words = name.replace(/(?<!^|_)(?=[A-Z])|_/g, ' ').toLowerCase();
+  return aboutViewer.test(words) || (type === 'Boolean' && askedOfViewer.some((pattern) => pattern.test(words)));
 }
 
 function valueField({ name, isNonNull }: SchemaField, shape: Shape): PlannedField {
