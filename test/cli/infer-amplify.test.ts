@@ -17,7 +17,7 @@ afterAll(() => folder[Symbol.asyncDispose]());
 
 const users = {
   visitor: undefined,
-  ada: { sub: 'ada', email: 'ada@example.com' },
+  ada: { sub: 'ada', email: 'ada@example.com', username: 'ada' },
   bob: { sub: 'bob', email: 'bob@example.com' },
   boss: { sub: 'boss', 'cognito:groups': ['Staff', 'Admin'] },
 } satisfies Record<string, JWTPayload | undefined>;
@@ -57,6 +57,7 @@ describe('a rule of a model', () => {
     ['allow: private, provider: userPools', ['ada', 'bob', 'boss']],
     ['allow: owner, ownerField: "author"', ['ada']],
     ['allow: owner, ownerField: "mail", identityClaim: "email"', ['ada']],
+    ['allow: owner, ownerField: "author", identityClaim: "cognito:username"', ['ada']],
     ['allow: owner, ownerField: "editors"', ['bob']],
     ['allow: groups, groups: ["Other", "Admin"]', ['boss']],
     ['allow: groups, groups: "Other"', []],
@@ -72,6 +73,7 @@ describe('a rule of a model', () => {
     'allow: owner, ownerField: "author", mutations: [create]',
     'allow: groups, groups: ["Admin"], groupClaim: "custom:groups"',
     'allow: groups, groupsField: "teams"',
+    'allow: owner, ownerField: "author", groups: ["Other"]',
     'allow: private, operations: [get]',
     'allow: everybody',
   ];
@@ -126,7 +128,7 @@ describe('a rule of a model', () => {
 it('The server sets a sole owner, while an owner beside other creators may be chosen and handed on', async () => {
   await using app = await served(`
     type Todo @model @auth(rules: [{ allow: owner }]) { title: String }
-    type Post @model @auth(rules: [{ allow: owner }, { allow: groups, groups: ["Admin"] }]) { title: String }
+    type Post @model @auth(rules: [{ allow: owner }, { allow: groups, groups: ["Admin"] }]) { owner: String }
     type Profile @model @auth(rules: [{ allow: owner, ownerField: "id" }]) { id: ID!, name: String }`);
 
   expect(await app.may('ada', 'createTodo(todo: { title: "a" }) { __typename }')).toBe(true);
@@ -144,6 +146,111 @@ it('The server sets a sole owner, while an owner beside other creators may be ch
 
   expect(await app.may('bob', 'createProfile(profile: { _id: "ada" }) { __typename }')).toBe(false);
   expect(await app.may('ada', 'createProfile(profile: { _id: "ada" }) { __typename }')).toBe(true);
+});
+
+it('No user chooses an owner that the schema does not declare, as no input of Amplify has it', async () => {
+  await using app = await served(`
+    type Page @model @auth(rules: [{ allow: owner }, { allow: private, operations: [create, read, update] }]) { n: Int }
+    type Tip @model @auth(rules: [{ allow: owner }, { allow: public, operations: [create, read, update] }]) { n: Int }
+    type Bill @model @auth(rules: [{ allow: owner, operations: [read] }, { allow: groups, groups: ["Admin"] }]) { n: Int }`);
+
+  expect(await app.may('ada', 'createPage(page: { _id: "p" }) { __typename }')).toBe(true);
+  expect(
+    (await app.ask('bob', 'mutation { updatePage(id: "p", set: { owner: "bob" }) { __typename } }')).errors,
+  ).toBeDefined();
+  expect((await app.ask('bob', '{ page(id: "p") { owner } }')).data).toEqual({ page: { owner: 'ada' } });
+
+  expect(await app.may('visitor', 'createTip(tip: { n: 1 }) { __typename }')).toBe(true);
+  expect(await app.may('bob', 'createTip(tip: { owner: "ada" }) { __typename }')).toBe(false);
+  expect(await app.may('ada', 'createTip(tip: { _id: "t", owner: "ada" }) { __typename }')).toBe(true);
+  expect(await app.may('bob', 'updateTip(id: "t", set: { owner: "bob" }) { __typename }')).toBe(false);
+  expect(await app.may('ada', 'updateTip(id: "t", set: { owner: "bob" }) { __typename }')).toBe(false);
+
+  expect(await app.may('boss', 'createBill(bill: { n: 1 }) { __typename }')).toBe(true);
+  expect(await app.may('boss', 'createBill(bill: { owner: "ada" }) { __typename }')).toBe(false);
+});
+
+it('Only users who may delete can clear a field', async () => {
+  await using app = await served(`
+    type Page @model @auth(rules: [{ allow: owner }, { allow: private, operations: [create, read, update] }]) {
+      title: String
+      note: String @auth(rules: [{ allow: owner, operations: [create, read, update] }, { allow: groups, groups: ["Admin"] }])
+    }`);
+  const updates = (user: User, change: string) => app.may(user, `updatePage(id: "p", ${change}) { __typename }`);
+
+  expect(await app.may('bob', 'createPage(page: { title: null }) { __typename }')).toBe(true);
+  expect(await app.may('ada', 'createPage(page: { _id: "p", title: "a", note: "a" }) { __typename }')).toBe(true);
+  expect(await updates('bob', 'set: { title: "b" }')).toBe(true);
+  expect(await updates('bob', 'set: { title: null }')).toBe(false);
+  expect(await updates('bob', 'remove: [title]')).toBe(false);
+  expect(await updates('ada', 'set: { title: null }')).toBe(true);
+  expect(await updates('bob', 'set: { note: "b" }')).toBe(false);
+  expect(await updates('ada', 'set: { note: "b" }')).toBe(true);
+  expect(await updates('ada', 'set: { note: null }')).toBe(false);
+  expect(await updates('boss', 'set: { note: null }')).toBe(true);
+});
+
+it('No update changes a composite primary key', async () => {
+  await using app = await served(`
+    type Stock @model @auth(rules: [{ allow: private }]) {
+      sku: String! @primaryKey(sortKeyFields: ["place"])
+      place: String! @auth(rules: [{ allow: private }])
+      count: Int
+    }`);
+  const sets = (set: string) => app.may('ada', `updateStock(id: "s", set: { ${set} }) { __typename }`);
+
+  expect(await app.may('ada', 'createStock(stock: { _id: "s", sku: "a", place: "b" }) { __typename }')).toBe(true);
+  expect([await sets('count: 1'), await sets('sku: "c"'), await sets('place: "c"')]).toEqual([true, false, false]);
+});
+
+describe('a join table', () => {
+  const post = (rules: string) =>
+    `type Post @model @auth(rules: [${rules}]) { tags: [Tag] @manyToMany(relationName: "PostTags") }`;
+  const tag = (rules: string) =>
+    `type Tag @model @auth(rules: [${rules}]) { posts: [Post] @manyToMany(relationName: "PostTags") }`;
+  const accessOf = (...files: readonly string[]) =>
+    proposalOfSchema(files.map((sdl, at) => new Source(sdl, `${at}.graphql`)))
+      .definitions.replace(/\s+/g, ' ')
+      .match(/'PostTags'.*access: \{ (.*?),? \}/)?.[1];
+  const reader = '{ allow: private, operations: [read] }';
+
+  it("takes the later model's rule for a role that both models name", async () => {
+    await using app = await served(post('{ allow: private }') + tag(`${reader}, { allow: groups, groups: ["Admin"] }`));
+    const creates = (user: User) => app.may(user, `createPostTags(postTags: { _id: "${user}" }) { __typename }`);
+
+    expect([await creates('ada'), await creates('boss')]).toEqual([false, true]);
+    expect(await app.may('ada', 'removePostTags(id: "boss") { __typename }')).toBe(false);
+    expect((await app.ask('ada', '{ postTags(id: "boss") { _id } }')).data).toEqual({ postTags: { _id: 'boss' } });
+    expect(accessOf(tag(reader) + post('{ allow: private, operations: [create] }'))).toBe('create: signedIn');
+  });
+
+  it('counts each group as a role', () => {
+    const first = post('{ allow: groups, groups: ["A", "B"], operations: [create] }');
+
+    expect(accessOf(first + tag('{ allow: groups, groups: ["B"], operations: [read] }'))).toBe(
+      "read: role('B'), create: role('A')",
+    );
+  });
+
+  it('grants only what both rules do if their files leave the order open', () => {
+    expect(accessOf(tag(reader), post('{ allow: private }'))).toBe('read: signedIn');
+  });
+});
+
+it('The server fills timestamps of the type String too', async () => {
+  await using app = await served('type Todo @model { name: String, createdAt: String!, updatedAt: String }');
+
+  const { data } = await app.ask('admin', 'mutation { createTodo(todo: {}) { todo { createdAt updatedAt } } }');
+
+  const instant = expect.stringMatching(/^\d{4}-.*Z$/);
+  expect(data).toEqual({ createTodo: { todo: { createdAt: instant, updatedAt: instant } } });
+  expect(app.definitions).toContain('updatedAt: dateTime({ onWrite: now })');
+});
+
+it('The list names an identity claim that access tokens lack', () => {
+  const sdl = 'type Todo @model @auth(rules: [{ allow: owner, identityClaim: "email" }]) { name: String }';
+
+  expect(proposalOfSchema([new Source(sdl)]).notes.join(' ')).toContain("Cognito's access tokens lack email");
 });
 
 it("A field's rules bind it besides the model's, and what cannot be translated leaves it to the admin", async () => {

@@ -2,9 +2,18 @@
 
 import { isRecord } from '../../../common/is-record.ts';
 import { idField } from '../../../definitions/names.ts';
+import { primaryKeyOf } from './amplify-models.ts';
 import { isAboutAccess } from './amplify-relations.ts';
-import { type AuthRule, operationOf, rulesIn, type Who } from './amplify-rules.ts';
-import { type Action, actions, type Grant, type PlannedCollection, type Report } from './plan.ts';
+import { type AuthRule, isSame, operationOf, rulesIn, type Who, withoutReplaced } from './amplify-rules.ts';
+import {
+  type Action,
+  actions,
+  type Grant,
+  type Judging,
+  type PlannedCollection,
+  type PlannedField,
+  type Report,
+} from './plan.ts';
 import { directiveOf, fieldsOf, type Schema, type SchemaField, type SchemaType } from './schema.ts';
 
 /** The rules of a model, and of its protected fields. In Amplify, those of a field replace those of the model. */
@@ -17,7 +26,7 @@ export function rulesOf(model: SchemaType, schema: Schema, report: Report): Mode
   const directives = model.directives.filter(isAboutAccess);
   if (directives.length === 0)
     report.leftOut.add(model.node, `${model.name} has no @auth, so only the admin has access.`);
-  const given = directives.flatMap((directive) => rulesIn(directive, model, model.name, report));
+  const given = withoutReplaced(directives.flatMap((directive) => rulesIn(directive, model, model.name, report)));
   // AppSync checks these groups itself, before any rule of Amplify.
   const limit = directives.find(({ values }) => 'cognito_groups' in values);
   if (limit !== undefined)
@@ -56,7 +65,12 @@ export interface Layout {
   readonly names: ReadonlyMap<string, string>;
 }
 
-const isSame = (one: Who, other: Who): boolean => JSON.stringify(one) === JSON.stringify(other);
+const distinct = (grants: readonly Grant[]): readonly Grant[] => [
+  ...new Map(grants.map((grant) => [JSON.stringify(grant), grant])).values(),
+];
+
+const atCreation: Judging = { kind: 'creation' };
+const claimsOfAccessTokens = ['sub', 'username'];
 
 export class AccessPlanner {
   readonly #rules: ModelRules;
@@ -72,8 +86,9 @@ export class AccessPlanner {
   plan(): void {
     for (const rule of this.#rules.ofModel) this.#planOwner(rule);
     for (const [field, rules] of this.#rules.ofFields) this.#protect(field, rules);
+    for (const key of this.#layout.names.keys()) this.#limitWrites(key);
     for (const action of actions) {
-      const rules = this.#rules.ofModel.filter((rule) => rule.actions.includes(action) && this.#keeps(rule, action));
+      const rules = this.#rulesFor(action).filter((rule) => this.#keeps(rule, action));
       const grants = this.#grants(rules, action);
       if (grants.length > 0) this.#layout.collection.access.set(action, grants);
     }
@@ -86,7 +101,9 @@ export class AccessPlanner {
     const { model, collection, names } = this.#layout;
     const name = names.get(who.key) ?? '';
     const field = collection.fields.get(name);
-    const hasOtherCreators = this.#rules.ofModel.some((one) => one.actions.includes('create') && !isSame(one.who, who));
+    const others = this.#rulesFor('create').filter((one) => !isSame(one.who, who));
+    // Amplify lets nobody choose an undeclared owner, so that only a visitor, who has no claim, is in the way.
+    const hasOtherCreators = others.some((one) => one.who.kind === 'public' || !this.#isUndeclaredOwner(who.key));
     const isProtected = [...this.#rules.ofFields.keys()].some((one) => one.name === who.key);
     if (field === undefined || field.shape.kind === 'list' || (hasOtherCreators && !isProtected)) {
       this.#report.hints.add(
@@ -112,7 +129,8 @@ export class AccessPlanner {
     }
     const readers = rules.filter((rule) => rule.actions.includes('read'));
     const writers = rules.filter((rule) => rule.actions.includes('create') && rule.actions.includes('update'));
-    const write = field.setBy === undefined ? this.#grants(writers, 'create') : undefined;
+    const write =
+      field.setBy === undefined ? distinct(writers.map((rule) => this.#writer(rule, name, field))) : undefined;
     collection.fields.set(name, { ...field, read: this.#grants(readers, 'read'), write });
     const mayWrite = (rule: AuthRule) => rule.actions.includes('create') || rule.actions.includes('update');
     if (rules.some((rule) => mayWrite(rule) && !writers.includes(rule)))
@@ -121,10 +139,58 @@ export class AccessPlanner {
       note("its rules grant nothing beyond the model's, which apply too");
   }
 
+  /** The grant of a protected field's rule that has both create and update. */
+  #writer({ who, actions: allowed }: AuthRule, name: string, { required }: PlannedField): Grant {
+    const grant = this.#grant(who, 'create');
+    if (this.#isInPrimaryKey(name)) return { ...grant, judging: atCreation };
+    if (required || allowed.includes('remove')) return grant;
+    return { ...grant, judging: { kind: 'filled', field: name } };
+  }
+
+  /** Gives a field without rules of its own the limits that Amplify puts on its updates. */
+  #limitWrites(key: string): void {
+    const { collection, names } = this.#layout;
+    const name = names.get(key) ?? '';
+    const field = collection.fields.get(name);
+    if (field === undefined || field.setBy !== undefined || field.write !== undefined) return;
+    const write = this.#limitedWriters(key, name, field);
+    if (write !== undefined) collection.fields.set(name, { ...field, write });
+  }
+
+  /** Undefined if the rules of the model suffice. */
+  #limitedWriters(key: string, name: string, { required }: PlannedField): readonly Grant[] | undefined {
+    if (this.#isUndeclaredOwner(key)) {
+      const owners = this.#rulesFor('create').filter(({ who }) => who.kind === 'owner' && who.key === key);
+      return this.#grants(owners, 'create');
+    }
+    const updaters = this.#rulesFor('update');
+    const creators: Grant = { to: 'anyone', judging: atCreation };
+    if (updaters.length > 0 && this.#isInPrimaryKey(name)) return [creators];
+    // In Amplify, an update needs the right to delete in order to set a field to null.
+    if (required || updaters.every(({ who }) => this.#modelAllows(who, 'remove'))) return undefined;
+    const removers = this.#grants(this.#rulesFor('remove'), 'update');
+    return [creators, { to: 'anyone', judging: { kind: 'filled', field: name } }, ...removers];
+  }
+
+  #isInPrimaryKey(name: string): boolean {
+    const { model, names } = this.#layout;
+    return primaryKeyOf(model).some((key) => names.get(key) === name);
+  }
+
+  /** Amplify adds such a field to the model's type, but not to its inputs. */
+  #isUndeclaredOwner(key: string): boolean {
+    const { model, collection, names } = this.#layout;
+    return !model.fields.has(key) && collection.fields.get(names.get(key) ?? '')?.shape.kind === 'string';
+  }
+
+  #rulesFor(action: Action): readonly AuthRule[] {
+    return this.#rules.ofModel.filter((rule) => rule.actions.includes(action));
+  }
+
   #modelAllows(who: Who, action: Action): boolean {
     const covers = (other: Who) =>
       other.kind === 'public' || (other.kind === 'private' && who.kind !== 'public') || isSame(other, who);
-    return this.#rules.ofModel.some((rule) => rule.actions.includes(action) && covers(rule.who));
+    return this.#rulesFor(action).some((rule) => covers(rule.who));
   }
 
   /** Whether the rest of the model leaves the rule this action. */
@@ -154,8 +220,7 @@ export class AccessPlanner {
   }
 
   #grants(rules: readonly AuthRule[], action: Action): readonly Grant[] {
-    const grants = rules.map(({ who }) => this.#grant(who, action));
-    return [...new Map(grants.map((grant) => [JSON.stringify(grant), grant])).values()];
+    return distinct(rules.map(({ who }) => this.#grant(who, action)));
   }
 
   #grant(who: Who, action: Action): Grant {
@@ -164,23 +229,27 @@ export class AccessPlanner {
     const name = this.#layout.names.get(who.key) ?? who.key;
     const field = this.#layout.collection.fields.get(name);
     const ofOwner = field?.shape.kind === 'list' ? 'contains' : 'eq';
-    const isFixed = field === undefined || field.setBy !== undefined;
+    const isFixed = field === undefined || field.setBy !== undefined || this.#isUndeclaredOwner(who.key);
     return {
       to: 'matching',
       field: field?.shape.kind === 'reference' ? idField(name) : name,
       test: who.kind === 'owner' ? ofOwner : 'in',
       claim: who.claim,
       // Amplify judges an update by the stored item, so an owner may hand it to another user.
-      isBeforeOnly: action === 'update' && !isFixed,
+      judging: action === 'update' && !isFixed ? { kind: 'before' } : undefined,
     };
   }
 
   #noteDifferences({ who, actions: allowed, node }: AuthRule): void {
     const { name } = this.#layout.model;
     const { hints, leftOut } = this.#report;
-    if (who.kind === 'public') hints.add(node, `${name}: public becomes anyone, who needs no API key.`);
-    if (allowed.includes('update') && !allowed.includes('remove'))
-      hints.add(node, `${name}: update also lets users set a field to null, for which Amplify asks for delete.`);
+    if (who.kind === 'public')
+      hints.add(node, `${name}: public becomes anyone, as each visitor gets the API key with your app.`);
+    if (who.kind === 'owner' && !claimsOfAccessTokens.includes(who.claim))
+      leftOut.add(
+        node,
+        `${name}: Cognito's access tokens lack ${who.claim}: add it in a pre token generation trigger.`,
+      );
     const changes = allowed.includes('update') || allowed.includes('remove');
     if (changes && !this.#modelAllows(who, 'read'))
       leftOut.add(node, `${name}: users can update and remove only the documents that they may read.`);

@@ -79,13 +79,16 @@ function planFields(
     // The import finds `post` for `postId` and `postID`.
     const was = name === field.name || (relation && name === withoutId(field.name)) ? undefined : field.name;
     const shape = relation ? referenceOf(relation, context) : shapeOf(field, was ?? name, place, context);
-    const stamp = shape.kind === 'dateTime' ? stamps.get(field.name) : undefined;
+    const stamp = holdsStamp(field) ? stamps.get(field.name) : undefined;
     collection.fields.set(name, { ...(stamp ?? valueField(model, field, shape, context.report)), was });
   }
   // A collection needs a field.
   if (collection.fields.size === 0) collection.fields.set(unusedIn(model, 'createdAt'), timestamp('creation'));
   return { model, collection, names };
 }
+
+/** Amplify fills timestamps of these types, in both cases with an instant. */
+const holdsStamp = ({ type, lists }: SchemaField): boolean => lists === 0 && /^(?:String|AWSDateTime)$/.test(type);
 
 function timestampsOf(model: SchemaType): ReadonlyMap<string, PlannedField> {
   const { timestamps = {} } = directiveOf(model, 'model')?.values ?? {};

@@ -23,6 +23,12 @@ export interface AuthRule {
 type Members = Readonly<Record<string, unknown>>;
 
 const groupsClaim = 'cognito:groups';
+const claimsInAccessToken: ReadonlyMap<unknown, string> = new Map([
+  // Amplify accepts `sub` alone for this pair, and the import shortens stored owners to it.
+  ['sub::username', 'sub'],
+  // Only an ID token has the prefix.
+  ['cognito:username', 'username'],
+]);
 const knownMembers = 'allow provider operations ownerField identityClaim groups groupsField groupClaim'.split(' ');
 
 /** @param subject such as `Post.title` */
@@ -43,6 +49,31 @@ export function rulesIn(directive: Directive, model: SchemaType, subject: string
   });
 }
 
+export const isSame = (one: Who, other: Who): boolean => JSON.stringify(one) === JSON.stringify(other);
+
+/**
+ * A join table gets the rules of two models. If both have one for a role, the later replaces the earlier, and each group
+ * is a role. Across files the order is unknown, so such a role keeps only what both rules grant.
+ * Source: `setRole` in accesscontrol/acm.ts of Amplify's auth transformer.
+ */
+export function withoutReplaced(rules: readonly AuthRule[]): readonly AuthRule[] {
+  return rules.flatMap((rule, at) => {
+    const ofRoles = rolesIn(rule.who).map((who) => {
+      const rivals = rules.filter(
+        (other, place) =>
+          (place > at || other.node.loc?.source !== rule.node.loc?.source) &&
+          rolesIn(other.who).some((role) => isSame(role, who)),
+      );
+      const actions = rule.actions.filter((action) => rivals.every((other) => other.actions.includes(action)));
+      return { ...rule, who, actions };
+    });
+    return ofRoles.every(({ actions }) => actions.length === rule.actions.length) ? rule : ofRoles;
+  });
+}
+
+const rolesIn = (who: Who): readonly Who[] =>
+  who.kind === 'groups' ? who.groups.map((group) => ({ kind: 'groups', groups: [group] })) : [who];
+
 /** @returns a text if the rule cannot be translated, which says why */
 function whoIn(rule: Members, model: SchemaType): Who | string {
   const unknown = Object.keys(rule).find((name) => !knownMembers.includes(name));
@@ -51,6 +82,8 @@ function whoIn(rule: Members, model: SchemaType): Who | string {
   if (allow === 'custom') return 'its Lambda function must become a rule';
   if (provider !== undefined && provider !== (allow === 'public' ? 'apiKey' : 'userPools'))
     return `the schema does not say whom the provider ${String(provider)} admits`;
+  // Amplify takes any rule with `groups` for a rule about these groups.
+  if (allow !== 'groups' && rule.groups !== undefined) return 'only allow: groups can have groups';
   if (allow === 'public' || allow === 'private') return { kind: allow };
   if (allow === 'owner') return ownerIn(rule, model);
   return allow === 'groups' ? groupsIn(rule, model) : 'its strategy is unknown';
@@ -58,8 +91,7 @@ function whoIn(rule: Members, model: SchemaType): Who | string {
 
 function ownerIn({ ownerField = 'owner', identityClaim = 'sub::username' }: Members, model: SchemaType): Who | string {
   if (!isName(ownerField) || !holdsText(model, ownerField, 1)) return 'its ownerField holds no text';
-  // Amplify accepts `sub` alone for `sub::username`, and the import shortens stored owners to it.
-  const claim = identityClaim === 'sub::username' ? 'sub' : identityClaim;
+  const claim = claimsInAccessToken.get(identityClaim) ?? identityClaim;
   if (typeof claim !== 'string' || claim === '' || claim.includes('::')) return 'a rule cannot join several claims';
   return { kind: 'owner', key: ownerField, claim: /^https?:\/\//.test(claim) ? claim : formatKeypath([claim]) };
 }

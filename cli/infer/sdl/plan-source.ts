@@ -2,7 +2,7 @@
 import { inferLimits } from '../../../common/limits/commands.ts';
 import { type Code, laidOut, lineColumns, literal, named, objectOf } from '../code.ts';
 import { importSource } from '../source.ts';
-import type { Grant, Plan, PlannedCollection, PlannedField, PlannedFields, Shape } from './plan.ts';
+import type { Grant, Judging, Plan, PlannedCollection, PlannedField, PlannedFields, Shape } from './plan.ts';
 
 const listOf = (parts: readonly Code[]): Code => ({ open: '[', parts, close: ']' });
 const textsOf = (texts: readonly string[]): Code => listOf(texts.map(literal));
@@ -13,8 +13,14 @@ function optionsOf(options: Readonly<Record<string, Code | undefined | false>>):
   return parts.length === 0 ? [] : [objectOf(parts)];
 }
 
+const noDocumentSource = `// A rule that needs this before a write allows creations, and no update.
+const noDocument = { _id: { in: [] } };
+
+`;
+
 class Writer {
   readonly helpers = new Set(['defineCollections']);
+  readonly constants = new Set<string>();
 
   collection({ name, type, plural, fields, indexes, unique, access }: PlannedCollection): Code {
     const rules = [...access].map(([action, grants]) => named(action, this.#grants(grants)));
@@ -85,10 +91,32 @@ class Writer {
   }
 
   #grant(grant: Grant): Code {
-    if (grant.to === 'roles') return this.#call('role', ...grant.roles.map(literal));
-    if (grant.to !== 'matching') return this.#helper(grant.to);
-    const filter = objectOf([named(grant.field, objectOf([named(grant.test, this.#claim(grant.claim))]))]);
-    return this.#call('signedIn', grant.isBeforeOnly ? objectOf([named('before', filter), 'after: true']) : filter);
+    const filter =
+      grant.to === 'matching'
+        ? objectOf([named(grant.field, objectOf([named(grant.test, this.#claim(grant.claim))]))])
+        : undefined;
+    const callee =
+      grant.to === 'roles'
+        ? `${this.#helper('role')}(${grant.roles.map(literal).join(', ')})`
+        : this.#helper(grant.to === 'anyone' ? 'anyone' : 'signedIn');
+    const condition = grant.judging === undefined ? filter : this.#sides(filter, grant.judging);
+    return condition === undefined ? callee : { open: `${callee}(`, parts: [condition], close: ')' };
+  }
+
+  #sides(filter: Code | undefined, judging: Judging): Code {
+    const sides = (before: Code = 'true', after: Code = 'true') =>
+      objectOf([named('before', before), named('after', after)]);
+    switch (judging.kind) {
+      case 'before':
+        return sides(filter);
+      case 'creation':
+        this.constants.add(noDocumentSource);
+        return sides('noDocument', filter);
+      case 'filled': {
+        const filled = `${this.#helper('path')}(${literal(judging.field)}).ne(null)`;
+        return sides(filter, filter === undefined ? filled : this.#call('and', filter, filled));
+      }
+    }
   }
 }
 
@@ -97,7 +125,7 @@ export function planSource({ collections }: Plan): string {
   const members = collections.map((one) => `  ${laidOut(writer.collection(one), '  ', lineColumns)},\n`);
   return `${importSource([...writer.helpers].sort())}
 
-const collections = {
+${[...writer.constants].join('')}const collections = {
 ${members.join('')}};
 
 export default defineCollections(collections);

@@ -1,8 +1,8 @@
 /** What `tideline infer` proposes for an SDL, before it becomes source text. */
 import type { ASTNode } from 'graphql';
 
-/** A rule of access. */
-export type Grant =
+/** Whom a rule of access admits. */
+export type Grantee =
   | { readonly to: 'anyone' | 'signedIn' }
   | { readonly to: 'roles'; readonly roles: readonly string[] }
   | {
@@ -10,9 +10,19 @@ export type Grant =
       readonly field: string;
       readonly test: 'eq' | 'in' | 'contains';
       readonly claim: string;
-      /** Whether an update is judged only by the document before it. */
-      readonly isBeforeOnly?: boolean;
     };
+
+/** How a rule judges an update. Without it, the filter must match before and after. */
+export type Judging =
+  /** Only the document before the update must match. */
+  | { readonly kind: 'before' }
+  /** No update passes, so a field gets its value only when its document is created. */
+  | { readonly kind: 'creation' }
+  /** The field must have a value afterwards. */
+  | { readonly kind: 'filled'; readonly field: string };
+
+/** A rule of access. */
+export type Grant = Grantee & { readonly judging?: Judging | undefined };
 
 export const actions = ['read', 'create', 'update', 'remove'] as const;
 export type Action = (typeof actions)[number];
