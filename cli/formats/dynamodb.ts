@@ -12,14 +12,16 @@ import { type Field, keyOrReference, memberOf, storedKey } from '../client/field
 import { shown } from '../client/notation.ts';
 import type { Reading } from '../client/reading.ts';
 import { withoutAmplifyMarks } from './amplify-items.ts';
+import { mayNameTables, namesTables } from './dynamodb-tables.ts';
 
 const firstAttribute = /^\{\s*"Items?"\s*:\s*(?:\[\s*)?\{\s*"[^"]+"\s*:\s*\{\s*"(?:[SNB]S?|[ML]|BOOL|NULL)"\s*:/;
 
 /** @param start of a file */
-export const looksLikeDynamoDb = (start: string): boolean => firstAttribute.test(start);
+export const looksLikeDynamoDb = (start: string): boolean => firstAttribute.test(start) || namesTables(start);
 
 /** Whether a file's start is too short for `looksLikeDynamoDb`, which needs the names of three members. */
-export const mayBecomeDynamoDb = (start: string): boolean => /^\{(?:[^:]*|\s*"Items?"\s*(?::[^:]*){1,2})$/.test(start);
+export const mayBecomeDynamoDb = (start: string): boolean =>
+  /^\{(?:[^:]*|\s*"Items?"\s*(?::[^:]*){1,2})$/.test(start) || mayNameTables(start);
 
 /** Whether a file begins as the output of `aws dynamodb scan` or `query` does, which has its items in `Items`. */
 export const isScanOutput = (start: string): boolean =>
@@ -28,7 +30,7 @@ export const isScanOutput = (start: string): boolean =>
   );
 
 /**
- * @param text an item, or a line of an export
+ * @param text an item, a line of an export, or a request of a batch
  * @returns undefined if Amplify DataStore has marked the item as deleted
  * @throws {JsonProblem} @throws {SyntaxError}
  */
@@ -37,13 +39,20 @@ export function plainJsonOfItem(text: string, reading: Reading): string | undefi
   if (!isRecord(line)) throw new JsonProblem('an item must be a JSON object');
   if (isRecord(line.Metadata) && 'WriteTimestampMicros' in line.Metadata)
     throw new JsonProblem('it is a change of an incremental export: make a full export');
-  const wrapped = Object.keys(line).length === 1 && isRecord(line.Item) ? line.Item : line;
-  const item = withoutAmplifyMarks(wrapped, reading);
+  if (wrappedIn(line, 'DeleteRequest')?.Key !== undefined)
+    throw new JsonProblem('it is a DeleteRequest, and an import removes no document');
+  const request = wrappedIn(line, 'PutRequest') ?? line;
+  const item = withoutAmplifyMarks(wrappedIn(request, 'Item') ?? line, reading);
   if (item === undefined) return undefined;
   const members = Object.entries(item).map(
     ([key, value]) => [keyOrReference(reading.definition, key, item), value] as const,
   );
   return objectText(members, { field: reading.definition, depth: 0, reading });
+}
+
+function wrappedIn(object: Record<string, unknown>, key: string): Record<string, unknown> | undefined {
+  const inner = object[key];
+  return Object.keys(object).length === 1 && isRecord(inner) ? inner : undefined;
 }
 
 interface Place {
@@ -102,7 +111,12 @@ function contentText(type: string, content: unknown, place: Place): string | und
 
 function listText(attributes: readonly unknown[], { field, depth, reading }: Place): string {
   const place = { field: field?.of, depth: depth + 1, reading };
-  return `[${attributes.map((attribute) => attributeText(attribute, place)).join()}]`;
+  const texts = attributes.map((attribute) => attributeText(attribute, place));
+  // A schema's `[String]` allows null items, which a typed list cannot hold.
+  const kept = field?.of === undefined ? texts : texts.filter((text) => text !== 'null');
+  if (kept.length < texts.length)
+    reading.warn?.('nulls', 'a list gets only its items that are not null: to keep their places, define it as json()');
+  return `[${kept.join()}]`;
 }
 
 /** DynamoDB keeps 38 digits. Where no field says what to do with them, only a string does. */

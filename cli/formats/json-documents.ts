@@ -8,23 +8,28 @@ import { type Field, memberOf, storedKey } from '../client/fields.ts';
 import { quoted } from '../client/notation.ts';
 import type { Document, Item, Reading } from '../client/reading.ts';
 import { plainJsonOfItem } from './dynamodb.ts';
+import { TableSplitter } from './dynamodb-tables.ts';
 import { ListSplitter } from './json-list.ts';
-import { type Piece, SequenceSplitter } from './json-sequence.ts';
+import { type Piece, SequenceSplitter, type Splitter } from './json-sequence.ts';
 import { readJson } from './json-values.ts';
 
-/**
- * @param isList whether the text is one array, or `--list` names one
- * @throws {Error} the file cannot be read further
- */
+/** `list`: one array, or the one that `--list` names. `tables`: DynamoDB's items under the names of their tables. */
+export type JsonLayout = 'sequence' | 'list' | 'tables';
+
+function splitterOf(layout: JsonLayout, { list }: Reading): Splitter {
+  const { documentBytes } = documentLimits;
+  if (layout === 'sequence') return new SequenceSplitter(documentBytes);
+  return layout === 'list' ? new ListSplitter(list, documentBytes) : new TableSplitter(list, documentBytes);
+}
+
+/** @throws {Error} the file cannot be read further */
 export async function* jsonDocuments(
   texts: AsyncIterable<string>,
-  isList: boolean,
+  layout: JsonLayout,
   reading: Reading,
 ): AsyncGenerator<Item> {
-  const { format, list, single, from, to = Number.POSITIVE_INFINITY } = reading;
-  const splitter = isList
-    ? new ListSplitter(list, documentLimits.documentBytes)
-    : new SequenceSplitter(documentLimits.documentBytes);
+  const { format, single, from, to = Number.POSITIVE_INFINITY } = reading;
+  const splitter = splitterOf(layout, reading);
   let count = 0;
   /** The first document waits for a second one if it looks like the wrapper of a list. */
   let suspect: { readonly item: Item; readonly path: Path } | undefined;
@@ -38,7 +43,7 @@ export async function* jsonDocuments(
       const content = contentOf(piece, reading);
       if (content === undefined) continue;
       const item = { number, content };
-      const mayWrap = count === 1 && !isList && single !== true && format !== 'dynamodb';
+      const mayWrap = count === 1 && layout === 'sequence' && single !== true && format !== 'dynamodb';
       const path = mayWrap && 'document' in item.content ? wrappedIn(item.content.document, reading) : undefined;
       if (path === undefined) yield item;
       else suspect = { item, path };

@@ -72,9 +72,12 @@ function isoIn(text: string, { dates, warn }: Notation): string | Doubt | undefi
   return iso;
 }
 
+/** AppSync's `AWSDate` and XML's dates may name a zone. The day is the same in each. */
+const zoneOfDay = /(?<=^\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d(?::\d\d)?)$/;
+
 /** Undefined if the text is no day. */
 export function dayIn(text: string, notation: Notation): string | Doubt | undefined {
-  const iso = isoIn(text, notation);
+  const iso = isoIn(text.replace(zoneOfDay, ''), notation);
   return typeof iso === 'string' ? dayFrom(iso) : iso;
 }
 
@@ -90,9 +93,16 @@ export function countedInstant(text: string, { epoch }: Notation): string | Doub
   return Number.isNaN(date.getTime()) ? undefined : instantFrom(date.toISOString());
 }
 
+/** AppSync allows seconds in an offset, unlike ISO 8601. */
+function instantWithOffsetSeconds(text: string): string | undefined {
+  const [, time = '', sign, seconds] = /^(.{10}T.*([+-])\d\d:\d\d):([0-5]\d)$/.exec(text) ?? [];
+  const instant = instantFrom(time);
+  return instant && instantFrom(new Date(Date.parse(instant) - Number(`${sign}${seconds}`) * 1000).toISOString());
+}
+
 /** A day alone stands for its beginning. Undefined if the text is no instant. */
 export function instantIn(text: string, notation: Notation): string | Doubt | undefined {
-  const instant = instantFrom(text) ?? countedInstant(text, notation);
+  const instant = instantFrom(text) ?? instantWithOffsetSeconds(text) ?? countedInstant(text, notation);
   if (instant !== undefined) return instant;
   const iso = isoIn(text, notation);
   if (typeof iso !== 'string') return iso;

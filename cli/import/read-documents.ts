@@ -10,7 +10,8 @@ import { isBlank } from '../formats/csv/csv-rows.ts';
 import { csvTable, type Table } from '../formats/csv/csv-table.ts';
 import { decode, encodingOf, guessEncoding, shownEncoding } from '../formats/decoding.ts';
 import { isScanOutput, looksLikeDynamoDb, mayBecomeDynamoDb } from '../formats/dynamodb.ts';
-import { jsonDocuments } from '../formats/json-documents.ts';
+import { namesTables } from '../formats/dynamodb-tables.ts';
+import { type JsonLayout, jsonDocuments } from '../formats/json-documents.ts';
 import { refuseSql } from '../formats/sql-dumps.ts';
 import type { Sheet } from '../formats/workbook/sheet.ts';
 import { workbookTable } from '../formats/workbook/workbook-table.ts';
@@ -80,17 +81,26 @@ function tellsFormat(head: Uint8Array, reading: Reading): boolean {
   // DynamoDB's kinds of files differ in their first member.
   const telling = reading.format === 'dynamodb' ? /:[^!-~]*[!-~]./s : /[!-~][^!-~]*[!-~]./s;
   if (head.length < 4 || !telling.test(latin1Of(head))) return false;
-  return reading.format !== undefined || !mayBecomeDynamoDb(startOf(head, reading));
+  return (reading.format ?? 'dynamodb') !== 'dynamodb' || !mayBecomeDynamoDb(startOf(head, reading));
 }
 
 function jsonFile(texts: AsyncIterable<string>, start: string, reading: Reading): DocumentFile {
-  const list = reading.list ?? (reading.format === 'dynamodb' && isScanOutput(start) ? ['Items'] : undefined);
-  const isList = list !== undefined || start.startsWith('[');
+  const { layout, list } = jsonLayoutOf(start, reading);
   return {
-    unit: isList ? 'element' : 'line',
+    unit: layout === 'sequence' ? 'line' : 'element',
     idField: reading.idField && storedKey(reading.definition, reading.idField),
-    items: jsonDocuments(texts, isList, { ...reading, list }),
+    items: jsonDocuments(texts, layout, { ...reading, list }),
   };
+}
+
+function jsonLayoutOf(
+  start: string,
+  { format, list }: Reading,
+): Pick<Reading, 'list'> & { readonly layout: JsonLayout } {
+  if (format === 'dynamodb' && namesTables(start)) return { layout: 'tables', list };
+  if (list !== undefined) return { layout: 'list', list };
+  if (format === 'dynamodb' && isScanOutput(start)) return { layout: 'list', list: ['Items'] };
+  return { layout: start.startsWith('[') ? 'list' : 'sequence' };
 }
 
 const tablePath = /\.[ct]sv(?:\.gz)?$/i;

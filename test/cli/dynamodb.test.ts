@@ -1,8 +1,9 @@
 /** Reading DynamoDB's exports, and what Amplify leaves in them. test/guide/coming-from.test.ts imports some. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Reading } from '../../cli/client/reading.ts';
 import { type Content, readDocuments } from '../../cli/import/read-documents.ts';
 import { proposalOfFile } from '../../cli/infer/proposals.ts';
+import { mapOf } from './read-content.ts';
 
 /** Gives the text in small pieces, as a pipe may. */
 const contentOf = (text: string, pieceBytes = 1_000): Content => ({
@@ -159,5 +160,68 @@ it('reads such a file as it is with --format json', async () => {
   expect(await read(exported(...items), { format: 'json' })).toEqual({
     documents: items.map((Item) => ({ Item })),
     warnings: [],
+  });
+});
+
+it.each([
+  ['date', '2024-05-01Z', '2024-05-01'],
+  ['date', '2024-05-01-07:00', '2024-05-01'],
+  ['date', '2024-05-01+14:00:30', '2024-05-01'],
+  ['dateTime', '2024-05-01T12:30+00:00', '2024-05-01T12:30:00.000Z'],
+  ['dateTime', '2024-05-01T12:30:24.123456789+05:30', '2024-05-01T07:00:24.123Z'],
+  ['dateTime', '2024-05-01T12:30:24-07:00:15', '2024-05-01T19:30:39.000Z'],
+  ['dateTime', '2024-05-01T00:00+00:00:15', '2024-04-30T23:59:45.000Z'],
+  ['string', '12:30:24.500+05:30:15', '12:30:24.500+05:30:15'],
+])("reads for a field of the kind %s AppSync's %s", async (kind, text, due) => {
+  const definition = mapOf({ due: kind });
+
+  expect((await read(exported({ due: { S: text } }), { definition })).documents).toEqual([{ due }]);
+});
+
+it('leaves null out of a defined list, and keeps it in JSON', async () => {
+  const definition = mapOf({ words: { kind: 'list', of: { kind: 'string' } }, raw: 'json' });
+  const list = { L: [{ S: 'a' }, { NULL: true }, { S: 'b' }] };
+
+  expect(await read(exported({ words: list, raw: list }), { definition })).toEqual({
+    documents: [{ words: ['a', 'b'], raw: ['a', null, 'b'] }],
+    warnings: [expect.stringContaining('json()')],
+  });
+});
+
+describe('a file with the items of named tables', () => {
+  const puts = items.map((Item) => ({ PutRequest: { Item } }));
+  const modelOf = (...DataModel: readonly object[]) => ({ ModelName: 'Shop', ModelMetadata: {}, DataModel });
+  const documents = [{ id: 'a' }, { id: 'b' }];
+
+  it.each([
+    ['a batch of writes', [{ Forum: puts }]],
+    ['a whole request', [{ RequestItems: { Forum: puts }, ReturnConsumedCapacity: 'TOTAL' }]],
+    ['several batches', puts.map((put) => ({ Forum: [put] }))],
+    ['a model', [modelOf({ TableName: 'Empty' }, { TableName: 'Forum', TableData: items, TableFacets: [] })]],
+    ['facets', [modelOf({ TableName: 'Forum', TableData: [items[0]], TableFacets: [{ TableData: items }, {}] })]],
+  ])('is read if it has %s', async (_, objects) => {
+    const text = objects.map((object) => JSON.stringify(object, null, 2)).join('\n');
+
+    for (const format of ['dynamodb', undefined] as const)
+      for (const pieceBytes of [1, 1_000])
+        expect((await read(text, { format }, pieceBytes)).documents).toEqual(documents);
+  });
+
+  it('asks which table to read', async () => {
+    const text = JSON.stringify({ Forum: puts, 'shop.Reply': puts.slice(1) });
+
+    await expect(read(text)).rejects.toThrow(/"Forum", "shop.Reply".*--list Forum/);
+    await expect(read(text, { list: ['Other'] })).rejects.toThrow(/"Forum", "shop.Reply"/);
+    expect((await read(text, { list: ['shop', 'Reply'] })).documents).toEqual([{ id: 'b' }]);
+  });
+
+  it('has its removals rejected', async () => {
+    const text = JSON.stringify({ Forum: [{ DeleteRequest: { Key: items[0] } }, puts[1]] });
+
+    expect((await read(text)).documents).toEqual([expect.stringMatching(/^element 1: .*DeleteRequest/), { id: 'b' }]);
+  });
+
+  it('is refused if a part of it is damaged', async () => {
+    await expect(read(`${JSON.stringify({ Forum: puts })}\n{"Forum": [`)).rejects.toThrow(/^line 2: /);
   });
 });
