@@ -6,12 +6,14 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { keypathsOf } from '../definitions/renames.ts';
 import type { AccessRules } from '../definitions/rules.ts';
 import { definedFields, rootOf } from '../definitions/values.ts';
+import type { FieldPattern } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import { equalValues } from '../replica/values/value.ts';
 import { allOf, everything, nothing } from './judgement.ts';
 import { type Account, explainRefusal, mayNot, Refusal, type Refused } from './refusals.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
+import { maskedPaths } from './rule-filter.ts';
 import {
   type Former,
   filterOfRules,
@@ -35,6 +37,12 @@ type Action = Exclude<keyof AccessRules, 'history'>;
 
 type Lists = Readonly<Record<Action, RuleList>> & { readonly fields: readonly FieldList[] };
 
+/** A40. What only the admin reads and writes, because the definitions do not name it. */
+interface UnnamedFields {
+  readonly retired: readonly Path[];
+  readonly undefinedFields: FieldPattern | undefined;
+}
+
 const noWrites = () => [];
 
 export class CollectionRights {
@@ -53,7 +61,7 @@ export class CollectionRights {
     definition: CollectionDefinition | undefined,
     rules: AccessRules,
     holder: Holder,
-    retired: readonly Path[],
+    { retired, undefinedFields }: UnnamedFields,
     hiding: RuleFilter = everything,
   ) {
     this.#definition = definition;
@@ -77,6 +85,7 @@ export class CollectionRights {
     }
     // A40. Unlike a hidden field, a mask refuses no query, so `hasConflicts` and the map around the field stay usable.
     if (retired.length > 0) masks.set('retired', { filter: nothing, paths: retired });
+    if (undefinedFields) masks.set('undefined', { filter: nothing, paths: [undefinedFields] });
     this.hidden = hidden;
     this.masks = [...masks.values()];
   }
@@ -208,7 +217,7 @@ export class CollectionRights {
   }
 
   #forbidden(opening: string, refused: Refused, rules: RuleList, judged: Judged): ForbiddenError {
-    const told = this.#refusal(refused, rules, judged, [...this.hidden, ...this.masks.flatMap(({ paths }) => paths)]);
+    const told = this.#refusal(refused, rules, judged, [...this.hidden, ...maskedPaths(this.masks)]);
     const cause = this.#refusal(refused, rules, judged);
     return new ForbiddenError(`${opening} ${explainRefusal(told)}`, { refusal: told.members, cause });
   }

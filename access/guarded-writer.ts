@@ -13,6 +13,7 @@ import type { Time } from '../replica/crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Token } from '../replica/names/causality-token.ts';
+import type { FieldPattern } from '../replica/query/hidden-fields.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { CounterPaths, DocumentWriter } from '../replica/transaction.ts';
@@ -33,6 +34,7 @@ import type { Rights } from './rights.ts';
 import type { ServerValues } from './server-values.ts';
 import { goneMeanwhile, ShownRowChecks, type ShownRows } from './shown-rows.ts';
 import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
+import { updateKeepingUnseen, upsertKeepingUnseen } from './unseen-values.ts';
 import { unusedCollection, unusedMark } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
 import { leavesOf } from './writes.ts';
@@ -149,6 +151,11 @@ export class GuardedWriter extends GuardedReader {
     return new ShownRowChecks(this.#writer, this.rights, (document) => this.#isVisible(document), this.#mutation);
   }
 
+  /** @see Rights.undefinedFields */
+  undefinedFields(collection: string): FieldPattern | undefined {
+    return this.rights.undefinedFields(collection);
+  }
+
   /** Migrates a stored document before a write to it. Does nothing if the principal does not see the document. */
   backfill(write: MigratedWrite, id: string): void {
     const document = this.has(write.definition.name, id) && this.#writer.get(write.definition.name, id);
@@ -263,7 +270,7 @@ export class GuardedWriter extends GuardedReader {
     const removals = discarded.map((path) => ({ kind: 'remove', path }) as const);
     if (removals.length > 0) this.#writer.update(collection, id, removals, isCounter);
     const write = this.#completed({ collection, id }, isCounter, completion);
-    const after = upsertCompleted(write, completed, how, defaults);
+    const after = upsertCompleted(write, upsertKeepingUnseen(rights, before, completed), how, defaults);
     const judged = withLeaves(fields, discarded);
     return this.#finish(before, after, completion, (outcome, referred) =>
       rights.checkUpsert(former, outcome, judged, referred, this.#mutation),
@@ -297,7 +304,8 @@ export class GuardedWriter extends GuardedReader {
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
     const completed = this.#noting(() => completion?.values.operations(operations, before)) ?? operations;
     this.#convert(before, isCounter, completion);
-    const after = updateCompleted(this.#completed(before, isCounter, completion), completed);
+    const keeping = updateKeepingUnseen(this.rights, before, completed);
+    const after = updateCompleted(this.#completed(before, isCounter, completion), keeping);
     return this.#finish(before, after, completion, (outcome, referred) =>
       this.rights.checkUpdate(former, outcome, operations, referred, this.#mutation),
     );

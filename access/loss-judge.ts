@@ -5,7 +5,7 @@
 import { BadUserInputError, ForbiddenError } from '../common/errors.ts';
 import type { Loss, LossVerdict } from '../common/loss-verdicts.ts';
 import { idsIn } from '../definitions/reference-paths.ts';
-import { documentValue, valueAt } from '../replica/crdt/document.ts';
+import { documentValue } from '../replica/crdt/document.ts';
 import { lacksEdits } from '../replica/crdt/lost-edits.ts';
 import type { Stamp } from '../replica/crdt/stamp.ts';
 import type { LogId, Time } from '../replica/crdt/version.ts';
@@ -13,12 +13,11 @@ import type { Steps } from '../replica/environment/turns.ts';
 import { erasureAt, type OwnersOf, statesOf } from '../replica/erasure/tombstones.ts';
 import { decodeToken, type Token } from '../replica/names/causality-token.ts';
 import { fieldReader } from '../replica/query/filters/fields.ts';
-import { withoutHidden } from '../replica/query/hidden-fields.ts';
+import { type Hidden, withoutHidden } from '../replica/query/hidden-fields.ts';
 import { momentsOf, type Past, type Recollection } from '../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
 import { documentJson } from '../replica/store/documents.ts';
-import type { Path } from '../replica/values/keypath.ts';
 import { equalValues } from '../replica/values/value.ts';
 import type { View } from '../replica/view.ts';
 import type { Rights } from './rights.ts';
@@ -127,12 +126,16 @@ export class LossJudge implements Disposable {
     return log !== this.#token.log || position > this.#token.position || origin === this.#origin;
   }
 
-  #lossOf(row: StoredDocument, unread: readonly Path[]): Loss {
-    const hidden = unread.filter((path) => valueAt(row.state, path) !== undefined);
-    return { hidden: hidden.flatMap((path) => path.slice(0, 1)), owners: this.#ownersOf(row) };
+  #lossOf(row: StoredDocument, unread: readonly Hidden[]): Loss {
+    const whole = documentValue(row.state);
+    const shown = documentValue(withoutHidden(row, unread).state);
+    return {
+      hidden: Object.keys(whole).filter((key) => !equalValues(whole[key], shown[key])),
+      owners: this.#ownersOf(row),
+    };
   }
 
-  #unreadIn(document: StoredDocument, verdicts = this.#verdicts): readonly Path[] {
+  #unreadIn(document: StoredDocument, verdicts = this.#verdicts): readonly Hidden[] {
     const { collection } = document;
     return [...this.#rights.hidden(collection), ...maskedIn(this.#rights.masks(collection), document, verdicts)];
   }

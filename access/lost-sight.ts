@@ -3,13 +3,14 @@
  * Former documents are judged by today's references. That is exact unless a change has altered the ids for which a join
  * holds, and such a change counts as a loss by itself.
  */
+
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { DocumentChange } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import { nothing } from './judgement.ts';
 import type { Rights } from './rights.ts';
-import { type Join, joinedIds, joinsOf, type RuleFilter } from './rule-filter.ts';
+import { type Join, joinedIds, joinsOf, masksOfRules, type RuleFilter } from './rule-filter.ts';
 import { textOf } from './text.ts';
 import { nameOf, Verdicts } from './verdicts.ts';
 
@@ -37,7 +38,7 @@ export function mayHaveLostSight(rights: Rights, reader: DocumentReader, changes
 
   function isLostIn(collection: string): boolean {
     const visible = rights.visible(collection);
-    const rules = rights.masks(collection).map(({ filter }) => filter);
+    const rules = masksOfRules(rights.masks(collection)).map(({ filter }) => filter);
     if (visible !== undefined) rules.push(visible);
     if (rules.length === 0 || visible === nothing) return false;
     if (rules.flatMap(joinsOf).some(isAltered)) return true;

@@ -5,8 +5,7 @@
  */
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter, Mask } from '../replica/query/filters/filter.ts';
-import { despiteMasks, masksOver, underMasks } from '../replica/query/filters/masks.ts';
-import { pathsOfFilter } from '../replica/query/filters/selection.ts';
+import { despiteMasks, masksOverFilter, underMasks } from '../replica/query/filters/masks.ts';
 import type { ReadFrom } from './rule-filter.ts';
 import { isPlain, type MaskRule, type RuleFilter } from './rule-filter.ts';
 
@@ -27,7 +26,7 @@ export const unmasked = ({ collection, filter }: ReadFrom, all: readonly Pick<Ma
 });
 
 export const readsMasked = (filter: Filter | undefined, all: readonly Pick<Mask, 'paths'>[]): boolean =>
-  all.length > 0 && masksOver(all, pathsOfFilter(filter)).length > 0;
+  masksOverFilter(all, filter).length > 0;
 
 /** The masks of the collection that a query needs. @param wanted those that the caller applies to the matches */
 export function masksFor(
@@ -36,7 +35,7 @@ export function masksFor(
   wanted: readonly MaskRule[],
 ): readonly MaskRule[] {
   if (all.length === 0) return all;
-  const ofFilter = masksOver(all, pathsOfFilter(filter));
+  const ofFilter = masksOverFilter(all, filter);
   return all.filter((mask) => wanted.includes(mask) || ofFilter.includes(mask));
 }
 

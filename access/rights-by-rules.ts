@@ -2,6 +2,7 @@
 
 import type { Definitions } from '../definitions/definitions.ts';
 import { noRules } from '../definitions/rules.ts';
+import { isSchemaless } from '../definitions/strict.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSecretCollection, secretPrefix } from '../replica/values/collections.ts';
@@ -16,6 +17,7 @@ import type { Rights } from './rights.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import type { Former, Holder, Judged } from './rule-list.ts';
 import { shortHash, textOf } from './text.ts';
+import { type UndefinedFields, undefinedFieldsOf } from './undefined-fields.ts';
 import type { Referred } from './verdicts.ts';
 import { differences, leavesSetBy, type Write, writesOf } from './writes.ts';
 
@@ -76,6 +78,11 @@ export class RightsByRules implements Rights {
 
   masks(collection: string): readonly MaskRule[] {
     return this.#in(collection).masks;
+  }
+
+  undefinedFields(collection: string): UndefinedFields | undefined {
+    const definition = this.#definitions.get(collection);
+    return definition && !isSchemaless(definition, this.#definitions.api) ? undefinedFieldsOf(definition) : undefined;
   }
 
   former(before: StoredDocument, written: () => readonly Path[], referred: Referred): Former {
@@ -143,7 +150,8 @@ export class RightsByRules implements Rights {
       const rules =
         definition === undefined && !isSecret ? this.#definitions.otherRules : (definition?.access ?? noRules);
       const retired = this.retired(collection).map(({ path }) => path);
-      rights = new CollectionRights(definition, rules, this.#holder, retired, this.#hiding.get(collection));
+      const unnamed = { retired, undefinedFields: this.undefinedFields(collection) };
+      rights = new CollectionRights(definition, rules, this.#holder, unnamed, this.#hiding.get(collection));
       this.#collections.set(name, rights);
     }
     return rights;

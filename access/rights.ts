@@ -13,6 +13,7 @@ import type { GuardedField } from './guarded-fields.ts';
 import type { Refusal } from './refusals.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import type { Former } from './rule-list.ts';
+import type { UndefinedFields } from './undefined-fields.ts';
 import type { Referred } from './verdicts.ts';
 
 /**
@@ -40,6 +41,8 @@ export interface Rights {
   masks(collection: string): readonly MaskRule[];
   /** A40. The fields that were guarded, and have left the definition. One of the masks hides them. */
   retired(collection: string): readonly GuardedField[];
+  /** A40. The fields without a definition, unless the principal may use them. One of the masks hides them. */
+  undefinedFields(collection: string): UndefinedFields | undefined;
   /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
   waysBack(collection: string): readonly (readonly Link[])[];
   /**
@@ -95,6 +98,7 @@ export const allRights: Rights = {
   waysBack: () => nothing,
   masks: () => nothing,
   retired: () => nothing,
+  undefinedFields: () => undefined,
   former: (document) => ({ document, passed: nothing }),
   checkUpsert: allowed,
   checkUpdate: allowed,

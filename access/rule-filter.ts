@@ -12,6 +12,7 @@ import { idsIn } from '../definitions/reference-paths.ts';
 import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
 import { fieldReader, idPath } from '../replica/query/filters/fields.ts';
 import type { Filter, Mask } from '../replica/query/filters/filter.ts';
+import { isPath } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 
@@ -25,6 +26,14 @@ export type RuleFilter =
 
 /** A mask whose filter may follow references. */
 export type MaskRule = Mask<RuleFilter>;
+
+/** The masks that stem from rules. The mask of the undefined fields depends on no document and on no principal. */
+export const masksOfRules = (masks: readonly MaskRule[]): readonly MaskRule[] =>
+  masks.filter(({ paths }) => paths.some(isPath));
+
+/** The keypaths that rules hide in some documents. */
+export const maskedPaths = (masks: readonly MaskRule[]): readonly Path[] =>
+  masks.flatMap(({ paths }) => paths).filter(isPath);
 
 /** What decides which documents of a collection a principal sees, and which fields of each. */
 export interface SightRules {

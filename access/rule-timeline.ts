@@ -6,10 +6,12 @@
  * the current result, inverted once for each later turn. So the cost depends only on what changed and turned, and past
  * versions need no index.
  */
+
 import type { LoggedTimeline } from '../replica/changes-page.ts';
 import type { Position } from '../replica/crdt/version.ts';
 import { each, type Steps } from '../replica/environment/turns.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
+import type { Hidden } from '../replica/query/hidden-fields.ts';
 import {
   dependentsOf,
   type FieldsRead,
@@ -21,7 +23,6 @@ import {
   type Timeline,
 } from '../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Path } from '../replica/values/keypath.ts';
 import { everything, unsettled } from './judgement.ts';
 import {
   conditionsOf,
@@ -45,7 +46,7 @@ export class RuleTimeline implements Timeline {
   readonly #turns: ReadonlyMap<Join, Turns>;
   readonly #present: Pick<Verdicts, 'holds'>;
   readonly #holds: Predicate;
-  readonly #masks: readonly { readonly paths: readonly Path[]; readonly shows: Predicate }[];
+  readonly #masks: readonly { readonly paths: readonly Hidden[]; readonly shows: Predicate }[];
   /** That of the question which these predicates are answering. */
   #position = now;
 
@@ -78,7 +79,7 @@ export class RuleTimeline implements Timeline {
     return this.#holds(document);
   }
 
-  maskedIn(document: StoredDocument, position: Position): readonly Path[] {
+  maskedIn(document: StoredDocument, position: Position): readonly Hidden[] {
     this.#position = position;
     return this.#masks.flatMap(({ paths, shows }) => (shows(document) ? [] : paths));
   }

@@ -1,28 +1,39 @@
 /** What a principal may know of one change of a document, given its values before and after. */
 import { valueAt } from '../replica/crdt/document.ts';
 import { allPaths } from '../replica/crdt/written-paths.ts';
-import { withoutHidden } from '../replica/query/hidden-fields.ts';
+import { type Hidden, hidesAll, isPath, withoutHidden } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { formatKeypath, isWithin, type Path, parseKeypath } from '../replica/values/keypath.ts';
+import { formatKeypath, type Path, parseKeypath } from '../replica/values/keypath.ts';
 import type { Rights } from './rights.ts';
 import type { RuleFilter } from './rule-filter.ts';
 
 /** One version of a document in sight. */
-export interface Side {
+export interface Side extends Concealment {
   /** Without the hidden fields. */
   readonly shown: StoredDocument;
-  readonly hidden: readonly Path[];
 }
 
+interface Concealment {
+  /** The fields that rules hide. Only these can differ between two sides. */
+  readonly hidden: readonly Path[];
+  /** Whether a keypath is within one of them, or within an undefined field. */
+  hides(path: Path): boolean;
+}
+
+const concealmentOf = (hidden: readonly Hidden[]): Concealment => ({
+  hidden: hidden.filter(isPath),
+  hides: (path) => hidesAll(hidden, path),
+});
+
 /** @param masked the fields that masks hide in it */
-export function sideOf(rights: Rights, document: StoredDocument, masked: readonly Path[]): Side {
+export function sideOf(rights: Rights, document: StoredDocument, masked: readonly Hidden[]): Side {
   const hidden = [...rights.hidden(document.collection), ...masked];
-  return { shown: withoutHidden(document, hidden), hidden };
+  return { shown: withoutHidden(document, hidden), ...concealmentOf(hidden) };
 }
 
 /** Whether a write to a keypath is hidden, because the field is hidden before or after it. */
-export const hidesWrite = (sides: readonly Pick<Side, 'hidden'>[], written: Path): boolean =>
-  sides.some(({ hidden }) => hidden.some((path) => isWithin(written, path)));
+export const hidesWrite = (sides: readonly Concealment[], written: Path): boolean =>
+  sides.some(({ hides }) => hides(written));
 
 /** The fields whose values appear or disappear. */
 export const turnedPaths = (was: Side, is: Side): readonly string[] => [...onlyIn(was, is), ...onlyIn(is, was)];
@@ -73,10 +84,10 @@ export function seenPastChange(
 ): PastChange | undefined {
   const { collection, kind, before, after } = change;
   const masks = rights.masks(collection);
-  const sides: Pick<Side, 'hidden'>[] = [was, is].filter((side) => side !== undefined);
+  const sides: Concealment[] = [was, is].filter((side) => side !== undefined);
   if (sides.length === 0) {
     if ((before ?? after) !== undefined || rights.visible(collection) !== undefined) return undefined;
-    sides.push({ hidden: [...rights.hidden(collection), ...masks.flatMap(({ paths }) => paths)] });
+    sides.push(concealmentOf([...rights.hidden(collection), ...masks.flatMap(({ paths }) => paths)]));
   }
   const seen = { collection, before: was?.shown, after: is?.shown };
   if (after !== undefined && is === undefined) return { ...seen, kind: 'removed', paths: [] };

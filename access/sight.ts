@@ -7,7 +7,7 @@ import { storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { mergeTestAt } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
-import { withoutHidden } from '../replica/query/hidden-fields.ts';
+import { type Hidden, withoutHidden } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
@@ -35,7 +35,11 @@ export function shownPart(rights: Rights, document: StoredDocument, referred: Re
 }
 
 /** The fields that masks hide in a document. */
-export const maskedIn = (masks: readonly MaskRule[], document: StoredDocument, referred: Referred): readonly Path[] =>
+export const maskedIn = (
+  masks: readonly MaskRule[],
+  document: StoredDocument,
+  referred: Referred,
+): readonly Hidden[] =>
   masks.length === 0
     ? none
     : masks.flatMap(({ paths, filter }) => (predicateOf(filter)(document, referred) ? [] : paths));

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
 import { tagOf, withoutTag, withTag } from '../replica/names/causality-token.ts';
 import type { Rights } from './rights.ts';
+import { masksOfRules } from './rule-filter.ts';
 import { sightRules } from './sight.ts';
 import { shortHash, textOf } from './text.ts';
 
@@ -39,7 +40,8 @@ export function retaggedFor(rights: Rights, token: string): string {
  * deploys that leave these rules alone.
  */
 export function taggedForReadRules(rights: Rights, collection: string, token: string): string {
-  const rules = [sightRules(rights, collection), rights.hidden(collection)];
+  const { visible, masks } = sightRules(rights, collection);
+  const rules = [{ visible, masks: masksOfRules(masks) }, rights.hidden(collection)];
   return withTag(withoutTag(token), shortHash(textOf(rules)));
 }
 

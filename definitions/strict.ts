@@ -1,4 +1,7 @@
-/** A collection with `strict` refuses values for fields that its definition lacks. */
+/**
+ * A strict collection refuses values for fields that its definition lacks. A collection is strict for users unless it
+ * is schemaless, and with `strict: true` for the admin too.
+ */
 import { BadUserInputError } from '../common/errors.ts';
 import { isRecord } from '../common/is-record.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
@@ -8,10 +11,15 @@ import type { ApiOptions, CollectionDefinition, FieldDefinition, FieldDefinition
 import { isServerSet } from './server-fields.ts';
 import { fieldAt } from './values.ts';
 
+/** A40. Whether users read and write the fields that the definition lacks, because the app has asked for that. */
+export const isSchemaless = (
+  { strict }: Pick<CollectionDefinition, 'strict'>,
+  { generic }: Pick<ApiOptions, 'generic'>,
+): boolean => generic || strict === false;
+
 /**
- * Whether resolvers and imports treat a collection as strict. An app that serves only its own SDL expects all other
- * fields to be hidden, but devices get whole documents. So its collections are, unless no device gets them, or
- * the app says `strict: false`.
+ * Whether a collection is strict even for an import, and for a resolver that acts as the admin. An app that serves only
+ * its own SDL has no API that would show another field, so such a field is a mistake.
  */
 export const isClosed = (
   { strict, api }: CollectionDefinition,
@@ -48,9 +56,14 @@ export function checkDefinedValue(
   const document = at.reduceRight((member: unknown, key) => ({ [key]: member }), value);
   const [found] = undefinedFields({ kind: 'map', fields }, document);
   if (found === undefined) return;
-  const problem = `${formatKeypath(found.path)} is not defined, and the collection is strict: ${remedyFor(found)}`;
-  throw new BadUserInputError(argumentOf(found.path), problem);
+  throw undefinedFieldError(found.path, remedyFor(found), argumentOf);
 }
+
+export const undefinedFieldError = (path: Path, remedy: string, argumentOf: (path: Path) => string) =>
+  new BadUserInputError(
+    argumentOf(path),
+    `${formatKeypath(path)} is not defined, and the collection is strict: ${remedy}`,
+  );
 
 /** A removal passes, as documents may have fields from before. @throws {BadUserInputError} */
 export function checkDefinedOperations(

@@ -19,12 +19,13 @@ import { defaultsFor, fieldLost, memberAt } from '../definitions/required.ts';
 import { serverFieldAt } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
 import { straysBeforeUpdate, straysBeforeUpsert, withStoredRemovals } from '../definitions/stray-values.ts';
-import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
+import { checkDefinedOperations, checkDefinedValue, undefinedFieldError } from '../definitions/strict.ts';
 import { rootOf, setPaths } from '../definitions/values.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
+import type { FieldPattern } from '../replica/query/hidden-fields.ts';
 import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
@@ -50,6 +51,8 @@ export class DefinedWriter {
   readonly #collection: string;
   readonly #definition: CollectionDefinition | undefined;
   readonly #principal: Principal;
+  /** Undefined if the writer may use the fields that the definition lacks. */
+  readonly #undefinedFields: FieldPattern | undefined;
   readonly #sets: readonly Path[];
   readonly #limited: readonly LimitedField[];
   readonly #isCounter: (path: Path) => boolean;
@@ -64,6 +67,7 @@ export class DefinedWriter {
     this.#collection = collection;
     this.#definition = definitions.get(collection);
     this.#principal = principal;
+    this.#undefinedFields = writer.undefinedFields?.(collection);
     this.#sets = this.#definition ? setPaths(this.#definition) : [];
     this.#limited = this.#definition ? limitedFields(this.#definition) : [];
     this.#isCounter = (path) => definitions.isCounter(collection, path);
@@ -78,6 +82,7 @@ export class DefinedWriter {
     const definition = this.#definition;
     this.#writer.willUpsert?.(this.#collection, id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
+    const deferred = this.#checkDefined(id, (strict) => checkDefinedValue(strict, [], fields, argumentOf));
     const merges = how === 'MERGE' || how === 'UPDATE_DIFFERENT';
     const migration = definition?.migrate && migratedUpsert(definition, fields, argumentOf);
     if (migration && merges && migration.given.length > 0) this.#writer.backfill?.(migration, id);
@@ -93,7 +98,7 @@ export class DefinedWriter {
       how === 'CREATE',
     );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
-    if (definition?.strict) checkDefinedValue(definition, [], fields, argumentOf);
+    if (deferred) throw deferred;
     return this.#limited.length === 0 ? after : yield* this.#checked(before, after, argumentOf);
   }
 
@@ -104,6 +109,11 @@ export class DefinedWriter {
   *update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): Steps<StoredDocument> {
     const asked = withStoredRemovals(this.#definition, given, () => this.#writer.get(this.#collection, id));
     const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, asked) : asked;
+    const deferred = this.#checkDefined(id, (strict) => {
+      checkDefinedOperations(strict, allowed, argumentOf);
+      const removal = allowed.find(({ path }) => this.#undefinedFields?.contains(path));
+      if (removal) throw undefinedFieldError(removal.path, 'leave it out', argumentOf);
+    });
     const migration = this.#definition?.migrate && migratedUpdate(this.#definition, allowed, argumentOf);
     if (migration && allowed.length > 0) this.#writer.backfill?.(migration, id);
     const before = this.#before(id);
@@ -111,8 +121,26 @@ export class DefinedWriter {
     if (before) yield* this.#checkLimits(before, ({ path }) => valueGivenBy(operations, path), argumentOf);
     const completion = this.#completion(argumentOf, updateEffects(allowed), migration);
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, completion);
-    if (this.#definition?.strict) checkDefinedOperations(this.#definition, operations, argumentOf);
+    if (deferred) throw deferred;
     return this.#limited.length === 0 ? after : yield* this.#checked(before, after, argumentOf);
+  }
+
+  /**
+   * Refuses undefined fields, if the collection is strict for this writer. The refusal comes before the write if that
+   * could reveal a hidden value, as by a type mismatch (A40). Otherwise it waits until the rules have allowed the
+   * write, because it names the defined fields.
+   * @returns the error to throw after the write
+   */
+  #checkDefined(id: string, check: (definition: CollectionDefinition) => void): BadUserInputError | undefined {
+    const definition = this.#definition;
+    try {
+      if (definition && (definition.strict || this.#undefinedFields)) check(definition);
+      return undefined;
+    } catch (error) {
+      const mayReveal = this.#undefinedFields !== undefined && this.#writer.has(this.#collection, id);
+      if (mayReveal || !(error instanceof BadUserInputError)) throw error;
+      return error;
+    }
   }
 
   #completion(

@@ -29,7 +29,7 @@ export interface SharedWriter
   extends SharedReader,
     Pick<GuardedWriter, 'upsert' | 'update' | 'remove' | 'evict' | 'has' | 'isTaken' | 'asIfWon'>,
     Pick<GuardedWriter, 'time' | 'atomically' | 'atCommit' | 'require' | 'requireUnchanged' | 'shownRows'>,
-    Partial<Pick<GuardedWriter, 'backfill' | 'checkNotErased'>> {
+    Partial<Pick<GuardedWriter, 'backfill' | 'checkNotErased' | 'undefinedFields'>> {
   /** Comes before the reads of an upsert. A device then takes a document that it does not know for absent. */
   willUpsert?(collection: string, id: string): void;
 }

@@ -20,6 +20,8 @@ export interface SeenCollection {
   readonly hidden: readonly Path[];
   /** The fields that the user may read only in some documents. */
   readonly masked: readonly Path[];
+  /** Whether the user may neither read nor write the fields that the definition lacks. */
+  readonly hidesUndefined: boolean;
   /** The fields that take a claim which the device must not get. */
   readonly withheld: readonly Path[];
 }
@@ -59,7 +61,7 @@ export function manifestCollection(
     type,
     search,
     // A device writes only as resolvers do.
-    strict: isClosed(definition, api) || strict,
+    strict: seen.hidesUndefined || isClosed(definition, api) || strict,
     ifRemoved: definition.ifRemoved,
     impliesDefaults,
     hidden,

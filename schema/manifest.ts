@@ -1,10 +1,12 @@
 /** The manifest of a user's device: the part of the schema and of the definitions that the user may know. */
+
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { nothing } from '../access/judgement.ts';
 import type { Principal } from '../access/principal.ts';
 import { reservableKeys } from '../access/reserving.ts';
 import type { Rights } from '../access/rights.ts';
+import { maskedPaths } from '../access/rule-filter.ts';
 import { isGranted } from '../access/rule-list.ts';
 import { invariant } from '../common/invariant.ts';
 import { memoized } from '../common/memoized.ts';
@@ -74,7 +76,8 @@ function sharedPart(options: ManifestOptions): SharedPart {
     .map((definition) => ({
       definition,
       hidden: rights.hidden(definition.name),
-      masked: rights.masks(definition.name).flatMap(({ paths }) => paths),
+      masked: maskedPaths(rights.masks(definition.name)),
+      hidesUndefined: rights.undefinedFields(definition.name) !== undefined,
       withheld: fieldsOfWithheldClaims(definition, options),
     }));
   const mutations = Object.values(schema.getMutationType()?.getFields() ?? {})
@@ -83,7 +86,7 @@ function sharedPart(options: ManifestOptions): SharedPart {
   const key = JSON.stringify([
     seesGenerated(options),
     mutations,
-    seen.map(({ definition, hidden, masked, withheld }) => [definition.name, hidden, masked, withheld]),
+    seen.map(({ definition, ...sight }) => [definition.name, sight]),
   ]);
   const part = partsOf(schema).get(key) ?? newPart(options, seen, mutations);
   partsOf(schema).set(key, part);

@@ -2,9 +2,11 @@
  * The subscribers of a collection, grouped by their read rules. A viewer stands for all principals to whom the rule
  * says exactly the same. A crowd is all viewers whose rules differ only in claims and memberships.
  */
+
 import { invariant } from '../../common/invariant.ts';
 import { idPath } from '../../replica/query/filters/fields.ts';
 import { compileFilter, type Predicate } from '../../replica/query/filters/filter.ts';
+import type { Hidden } from '../../replica/query/hidden-fields.ts';
 import { QueryIndex } from '../../replica/query/live/query-index.ts';
 import type { Watched } from '../../replica/query/live/result-change.ts';
 import type { FieldsRead } from '../../replica/query/past/timeline.ts';
@@ -24,7 +26,7 @@ import { isGrant, type Term, termOf } from './terms.ts';
 export interface SightForm {
   readonly collection: string;
   readonly visible: Term;
-  readonly masks: readonly { readonly paths: readonly Path[]; readonly term: Term }[];
+  readonly masks: readonly { readonly paths: readonly Hidden[]; readonly term: Term }[];
   readonly hidden: readonly Path[];
   readonly fields: readonly (readonly [collection: string, fields: readonly string[]])[];
 }

@@ -20,7 +20,7 @@ import type { Holdings } from '../holdings.ts';
 import { LossJudge } from '../loss-judge.ts';
 import type { Rights } from '../rights.ts';
 import type { ReadFrom } from '../rule-filter.ts';
-import { conditionsOf } from '../rule-filter.ts';
+import { conditionsOf, masksOfRules } from '../rule-filter.ts';
 import { fieldsReadBy, RuleTimeline } from '../rule-timeline.ts';
 import { SeenTransactions } from '../seen-transactions.ts';
 import { checkQuery, checkRead, sightRules } from '../sight.ts';
@@ -314,8 +314,9 @@ export class GuardedReplica {
    */
   keepRuleHistory(collection: string): void {
     const rules = sightRules(this.rights, collection);
-    const isRestricted = rules.visible !== undefined || rules.masks.length + this.rights.hidden(collection).length > 0;
-    if (isRestricted) this.#replica.recollection.keep(fieldsReadBy(collection, conditionsOf(rules)));
+    const hidesFields = masksOfRules(rules.masks).length + this.rights.hidden(collection).length > 0;
+    if (rules.visible !== undefined || hidesFields)
+      this.#replica.recollection.keep(fieldsReadBy(collection, conditionsOf(rules)));
   }
 
   /** @param token of a history that the site has lost @throws {BadUserInputError} */

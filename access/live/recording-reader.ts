@@ -5,7 +5,7 @@ import { type Group, readPaths } from '../../replica/query/aggregates/grouping.t
 import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
 import { compilePrecedes } from '../../replica/query/filters/order.ts';
 import { spellFilter } from '../../replica/query/filters/spelling.ts';
-import { withoutHidden } from '../../replica/query/hidden-fields.ts';
+import { isPath, withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { Page, PageRequest } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -87,7 +87,7 @@ export class RecordingReader extends GuardedReader {
     const masks = this.rights.masks(collection);
     if (mayShow === undefined || masks.length === 0) return this.get(collection, id);
     const unshown = masks.flatMap(({ paths }, place) =>
-      paths.some(([key = '']) => mayShow(collection, key)) ? [] : place,
+      paths.some((one) => !isPath(one) || mayShow(collection, one[0] ?? '')) ? [] : place,
     );
     return this.#one(collection, id, unshown);
   }

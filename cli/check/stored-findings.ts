@@ -191,7 +191,7 @@ const isUnset = (path: Path): Question => ({
 
 const hasUndefinedFields = ({ fields }: CollectionDefinition): Question => ({
   path: [],
-  what: 'with fields that are not defined, which strict lets clients remove but not write',
+  what: 'with fields that are not defined, which strict lets nobody write',
   holds: ({ _id, ...stored }) => !undefinedFields({ kind: 'map', fields }, stored).next().done,
 });
 

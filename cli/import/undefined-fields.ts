@@ -1,6 +1,6 @@
 /**
- * Handles the fields of a file that its collection does not define. No typed query shows such a field, but devices get
- * whole documents. So a column of password hashes would reach every user who may read its rows.
+ * Handles the fields of a file that its collection does not define. No typed query shows such a field, so it is often a
+ * misspelt column, or one that the file should not have had.
  */
 
 import { isRecord } from '../../common/is-record.ts';
@@ -57,11 +57,11 @@ function undefinedIn(field: Field | undefined, value: unknown, above: Keys): rea
 
 function warningOf(others: readonly Keys[]): string {
   const names = listed(others.map((keys) => keys.join('.')));
-  return `these are stored, and sent to devices, but are no defined fields: ${names}. --omit leaves fields out`;
+  return `these are stored, but are no defined fields: ${names}. --omit leaves fields out`;
 }
 
 function rejectionOf(keys: Keys): Item['content'] {
   const name = keys.join('.');
   const remedy = keys.length === 1 ? `give --omit ${quoted(name)}` : 'remove it from the file';
-  return { problem: `${shown(name)} is no defined field, but devices would get it: define it, or ${remedy}` };
+  return { problem: `${shown(name)} is no defined field: define it, or ${remedy}` };
 }

@@ -11,11 +11,10 @@ import { showsSame } from '../crdt/document.ts';
 import type { Position } from '../crdt/version.ts';
 import { done } from '../environment/turns.ts';
 import { compileFilter, compileMasks, type Predicate } from '../query/filters/filter.ts';
-import { withoutHidden } from '../query/hidden-fields.ts';
+import { type Hidden, isPath, withoutHidden } from '../query/hidden-fields.ts';
 import { fieldsOf, type Moment, momentsOf, now, type Timeline } from '../query/past/timeline.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { TouchPlace } from '../state/indexes/touch-indexes.ts';
-import type { Path } from '../values/keypath.ts';
 import type { LoggedPast } from './logged-past.ts';
 
 export type VisibleChange = StoredDocument | 'REMOVED';
@@ -37,9 +36,12 @@ export interface Listed extends TouchPlace {
   readonly isRemoved: boolean;
 }
 
-/** Whether the reader does not see everything. */
+/**
+ * Whether rules keep documents or fields from the reader. A pattern does not count, as nearly every collection has one,
+ * and the history that a restricted reader needs is costly. A write to its fields only lists a document again.
+ */
 export const isRestricted = ({ visible, rule, hidden = [], masks = [] }: ChangesRequest): boolean =>
-  visible !== undefined || rule !== undefined || hidden.length + masks.length > 0;
+  visible !== undefined || rule !== undefined || hidden.length > 0 || masks.some(({ paths }) => paths.some(isPath));
 
 /** The request's rule, or its `visible` as one. */
 export function ruleOf(request: ChangesRequest): ReadRule {
@@ -145,7 +147,7 @@ export class ReaderChanges {
   }
 
   /** What the reader has of a document in sight. @param masked by the rule */
-  #part(document: StoredDocument, masked: readonly Path[]): StoredDocument | undefined {
+  #part(document: StoredDocument, masked: readonly Hidden[]): StoredDocument | undefined {
     const part = withoutHidden(document, masked);
     return this.#matches(part) ? this.#masked(part) : undefined;
   }

@@ -2,8 +2,8 @@
  * The sight of a scope is a hash of all that decides its rows for one user, apart from the stored documents.
  *
  * Equal sights give equal rows at every version. So a scope resumes from its token across a deploy, or a change of
- * claims, that leaves its sight alone. A row has all stored fields, defined or not, so adding a plain field changes no
- * sight.
+ * claims, that leaves its sight alone. A row has only the defined fields (A40), so a deploy that adds or removes a
+ * field changes the sight of its collection, unless that is schemaless.
  */
 import type { Rights } from '../../access/rights.ts';
 import { conditionsOf, type ReadFrom } from '../../access/rule-filter.ts';

@@ -2,6 +2,7 @@
  * Reads for an app's own code in a mutation, and reports each read as a check (C60). What the rules read on the way is
  * no check: they judge a write by what the replica knows (A11).
  */
+
 import { TransactionReader } from '../../access/guarded-reader.ts';
 import type { Grant } from '../../access/guarded-transaction.ts';
 import { queryLimits } from '../../common/limits/queries.ts';
@@ -12,6 +13,7 @@ import type { GroupedQuery } from '../../replica/query/aggregates/group-matches.
 import { type Group, readPaths } from '../../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { upTo } from '../../replica/query/filters/logged-filter.ts';
+import { masksOver } from '../../replica/query/filters/masks.ts';
 import type { Page, PageRequest } from '../../replica/query/pages/page-request.ts';
 import { asEmptyBatches, type Batches } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -70,10 +72,11 @@ class CheckingReader extends TransactionReader {
     const visible = yield* this.#queried(collection, request.filter);
     const last = first !== undefined && first < queryLimits.pageSize ? page.documents[first - 1] : undefined;
     // Under a mask, a document's place in the order does not follow from its stored value.
-    const bound = last && this.rights.masks(collection).length === 0 ? upTo(last, order) : undefined;
+    const paths = order.map(({ path }) => path);
+    const bound = last && masksOver(this.rights.masks(collection), paths).length === 0 ? upTo(last, order) : undefined;
     const filter: Filter | undefined =
       bound && visible ? { kind: 'and', filters: [visible, bound] } : (bound ?? visible);
-    this.#checks.readQuery({ collection, filter, reads: first === 0 ? 'count' : order.map(({ path }) => path) });
+    this.#checks.readQuery({ collection, filter, reads: first === 0 ? 'count' : paths });
     return page;
   }
 

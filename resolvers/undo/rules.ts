@@ -18,7 +18,7 @@ import { keyOf } from '../../replica/crdt/delta.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.ts';
-import { withoutHidden } from '../../replica/query/hidden-fields.ts';
+import { hidesAll, hidesAny, isPath, withoutHidden } from '../../replica/query/hidden-fields.ts';
 import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Change } from '../../replica/undo/restoration.ts';
@@ -60,7 +60,8 @@ export class UndoRules {
     const [rights, { collection }] = [this.#rights, document];
     if (!isVisible(rights, document, this.#verdicts)) return false;
     const hidden = [...rights.hidden(collection), ...maskedIn(rights.masks(collection), document, this.#verdicts)];
-    return !hidden.some((other) => path.length > 0 && overlaps(path, other));
+    // A map that has undefined fields counts as seen, as a user may replace it.
+    return path.length === 0 || !(hidesAny(hidden.filter(isPath), path) || hidesAll(hidden, path));
   }
 
   /** Like `shows`, for the fields of a unique key. */

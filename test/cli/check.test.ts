@@ -127,7 +127,7 @@ it('tells what the options that close a field or a collection mean for clients a
     'notes.day is new; documents without a value, which the server gives to new documents only: 2.',
   );
   expect(stdout).toContain(
-    'notes becomes strict, and refuses fields that it does not define; documents with fields that are not defined, which strict lets clients remove but not write: 1.',
+    'notes becomes strict, and refuses fields that it does not define; documents with fields that are not defined, which strict lets nobody write: 1.',
   );
   expect(code).toBe(1);
 

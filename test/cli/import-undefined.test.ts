@@ -56,7 +56,7 @@ describe.each([
     expect(await stored()).toEqual([{ ...ann, passwordHash: 'secret' }]);
   });
 
-  it('is rejected where an SDL hides the field from queries, although devices would get it', async () => {
+  it('is rejected where an SDL is all that users have', async () => {
     const { importText, stored } = await openSite(withoutGenerated);
 
     const run = await importText(name, text);

@@ -29,7 +29,7 @@ async function importElsewhere(site: Site, title: string): Promise<void> {
 
 const absencesAt = (site: Site, roles: string[], rows: number): Absence[] => [
   { name: 'nothing else', aim: '' },
-  { name: 'a deploy with a new field', aim: 'the manifest', happen: () => site.deploy('field') },
+  { name: 'a deploy with a new field', aim: '2 %', happen: () => site.deploy('field') },
   { name: 'a deploy with a new collection', aim: 'the manifest', happen: () => site.deploy('collection') },
   { name: 'a changed read rule', aim: '2 %', happen: () => site.deploy('rule') },
   { name: 'a new role', aim: '2 %', happen: () => roles.push('finance') },

@@ -10,7 +10,7 @@ import { isRemnant, rivalStates } from '../../crdt/unsettled.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compareValues, equalValues, type Value } from '../../values/value.ts';
-import { withoutHidden } from '../hidden-fields.ts';
+import { type Hidden, withoutHidden } from '../hidden-fields.ts';
 import { isMembersPath, memberTest } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { fieldReader, valueType } from './fields.ts';
@@ -50,7 +50,7 @@ export interface CompleteFilter {
 
 /** A15. Fields that exist only in the documents that match a filter. The filter reads the whole document. */
 export interface Mask<Condition = Filter> {
-  readonly paths: readonly Path[];
+  readonly paths: readonly Hidden[];
   readonly filter: Condition;
 }
 

@@ -18,6 +18,8 @@ export const conflictsPathBeside = (ignored: readonly string[]): Path => [confli
 
 export const conflictsPath = conflictsPathBeside([]);
 
+export const isConflictsPath = ([key]: Path): boolean => key === conflictsKey;
+
 /** True for a remnant, and for a document whose creators disagree; otherwise false. */
 export const unsettledPath: Path = [unsettledKey];
 

@@ -6,10 +6,10 @@
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { Position, Time } from '../../crdt/version.ts';
 import { asLongAs, each, type Steps } from '../../environment/turns.ts';
-import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';
 import type { Filter } from '../filters/filter.ts';
 import { mergeTestAt } from '../filters/merge-paths.ts';
+import type { Hidden } from '../hidden-fields.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { matching } from '../plans/matching.ts';
 import type { StoredDocument } from '../stored-document.ts';
@@ -62,7 +62,7 @@ export interface Timeline {
   /** @param position that of the documents behind the rule's references */
   holds(document: StoredDocument, position: Position): boolean;
   /** The fields that masks hide in this version of a document. Equal lists have the same objects in the same order. */
-  maskedIn(document: StoredDocument, position: Position): readonly Path[];
+  maskedIn(document: StoredDocument, position: Position): readonly Hidden[];
   /** The positions at which a verdict on this version may turn, because of other documents. */
   turnsOf(document: StoredDocument): readonly Position[];
   /** Matches at least the documents with a turn at or after a position; undefined if there is none. */
@@ -77,7 +77,7 @@ export interface Moment {
   readonly position: Position;
   readonly seen: StoredDocument | undefined;
   /** The fields of `seen` that masks hide. */
-  readonly masked: readonly Path[];
+  readonly masked: readonly Hidden[];
 }
 
 /** The first moment is at `past.since`. Each later one differs from the one before. */
@@ -99,7 +99,7 @@ export function momentsOf(past: Past, timeline: Timeline, collection: string, id
   return moments;
 }
 
-const isSameList = (one: readonly Path[], other: readonly Path[]): boolean =>
+const isSameList = (one: readonly Hidden[], other: readonly Hidden[]): boolean =>
   one.length === other.length && one.every((path, place) => path === other[place]);
 
 /** Documents that are judged in one step: a millisecond, if they are at rest. */

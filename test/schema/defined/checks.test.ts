@@ -150,7 +150,7 @@ describe('strict', () => {
     });
   });
 
-  it('refuses each operation on a field without a definition but its removal', async () => {
+  it('refuses each operation on a field without a definition but the removal by the admin', async () => {
     const transaction = site.api.replica.begin();
     transaction.request((writer) => writer.upsert('forms', 'f', { team: 'red', junk: 1 }, 'MERGE', () => false));
     await site.api.replica.commit(transaction);
@@ -164,8 +164,8 @@ describe('strict', () => {
     ])
       expect((await site.admin.refused(updateOf('forms', 'f', `{ ${operation} }`))).message).toContain('is strict');
     const allowed = '{ set: { path: "any.deep", value: { x: 1 } } }';
-    expect(await site.ann.update('forms', 'f', allowed)).toMatchObject({ junk: 1 });
-    const cleaned = await site.ann.update('forms', 'f', '{ remove: { path: "junk" } }');
+    expect(await site.ann.update('forms', 'f', allowed)).toEqual({ _id: 'f', team: 'red', any: { deep: { x: 1 } } });
+    const cleaned = await site.admin.update('forms', 'f', '{ remove: { path: "junk" } }');
     expect(cleaned).toEqual({ _id: 'f', team: 'red', any: { deep: { x: 1 } } });
   });
 });

@@ -20,18 +20,12 @@ import { asAdmin, upsert } from '../../adapters/members.ts';
 export const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 
 /** These change no row. */
-export const additions = [
-  'field',
-  'enum value',
-  'index',
-  'collection',
-  'write rule',
-  'rename',
-  'guard elsewhere',
-] as const;
+export const additions = ['enum value', 'index', 'collection', 'write rule', 'guard elsewhere'] as const;
 
 /** Each of these changes the rows of some scope. */
 export const alterations = [
+  'field',
+  'rename',
   'read rule',
   'hidden field',
   'mask',

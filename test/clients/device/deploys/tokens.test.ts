@@ -129,12 +129,12 @@ async function expectOnlyChanges(
   await remove(first, 'tasks', 'removed');
   await remove(first, 'members', 'south ann');
   const second = await deploy();
-  await upsert(second, 'tasks', { _id: 'late', floor: 'top' });
+  await upsert(second, 'tasks', { _id: 'late', body: 'added' });
 
   const { changes } = await sync(second, { scopes: [tasks], after: token });
 
   expect(changes).toMatchObject([
-    { rows: [{ value: { title: 'edited' } }, { value: { floor: 'top' } }], removed: ['removed', 'hidden'] },
+    { rows: [{ value: { title: 'edited' } }, { value: { body: 'added' } }], removed: ['removed', 'hidden'] },
   ]);
 }
 
