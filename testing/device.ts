@@ -29,7 +29,8 @@ export class Device<Collections> implements TestDevice<Collections> {
   #lifetime: AbortSignal | undefined;
 
   constructor(options: DeviceOptions<Collections>, token: string | undefined, line: Line, clock: Clock) {
-    this.#options = { ...options, storage: options.storage ?? memoryStorage() };
+    // The copy passes for a disk, so a restart keeps the unsent mutations and does not wait to send them.
+    this.#options = { ...options, storage: options.storage ?? { ...memoryStorage() } };
     this.#token = token;
     this.#line = line;
     this.#clock = clock;

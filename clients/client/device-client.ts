@@ -9,7 +9,7 @@ import { guarded, type Store, WritableStore } from '../connection/store.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import type { UserFiles } from '../files/user-files.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
-import { memoryStorage } from '../storage/memory-storage.ts';
+import { memoryStorage, storageKindOf } from '../storage/memory-storage.ts';
 import { forgetVisit } from '../storage/visit-mark.ts';
 import type { Inspection } from './api/inspection.ts';
 import { type EarlyQuery, type Operation, operationOf } from './api/operations.ts';
@@ -94,6 +94,7 @@ export class DeviceClient {
     this.#parts = {
       connection,
       storage: gate,
+      storageKind: storageKindOf(given.storage),
       monitor,
       chunk,
       optional: given.optional,
@@ -260,7 +261,10 @@ export class DeviceClient {
     if (session.user === result.extensions.renderedFor) await layer.noteRendered(session, request, result);
   };
 
-  readonly close = (): Promise<void> => this.#close(false).closed;
+  readonly close = async (): Promise<void> => {
+    await this.#close(false).closed;
+    this.#code.loaded?.lastWrites.reportLoss();
+  };
 
   readonly clear = async (): Promise<void> => {
     // An app asks its user before it deletes unsent mutations. The status cannot count those that it could not read.
@@ -289,6 +293,7 @@ export class DeviceClient {
     if (this.#closing) return this.#closing;
     const { ended, stored } = this.#user.close(isCleared);
     const closed = ended.then(async () => {
+      this.#code.loaded?.lastWrites.end();
       await this.connection.dispose();
       await this.#parts.monitor.unlessHanging(this.#gate.close());
     });

@@ -11,3 +11,4 @@ export { memoryStorage } from '../storage/memory-storage.ts';
 export type { DeviceStorage } from '../storage/storage.ts';
 export type { Optimistic, Resolvers, Scope } from './api/collection-types.ts';
 export type * from './api/types.ts';
+export type { LostMutation, NotSentError } from './mutations/last-writes.ts';

@@ -23,6 +23,7 @@ import { outboxPortOf } from './outbox-port.ts';
 import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 import { Sender, type SenderHost } from './sender.ts';
 import { type Attempt, claimed, judged, type Verdict } from './transitions.ts';
+import { WriteGuard } from './write-guard.ts';
 import type { WriteSource } from './write-source.ts';
 import { WriteStatus } from './write-status.ts';
 import { keptMilliseconds, type LastAnswer, type WriteChanges, type WriteStore } from './write-store.ts';
@@ -36,6 +37,7 @@ export class Outbox implements SenderHost {
   readonly clock: SiteClock;
   readonly tab = newKey();
   readonly sources = new Set<WriteSource>();
+  readonly guard = new WriteGuard();
   readonly #stores = new WriteStores(
     (opened) => this.#watch(opened),
     () => encryptions.get(this.connection),
@@ -53,6 +55,7 @@ export class Outbox implements SenderHost {
   #user: User | undefined;
   #answer: LastAnswer | undefined;
   #time = 0;
+  #areAddedStoresInMemory = false;
   #connectedAt = Number.POSITIVE_INFINITY;
   /** Ends when the connection is disposed of. */
   #lifetime: AbortSignal | undefined;
@@ -99,12 +102,19 @@ export class Outbox implements SenderHost {
     return opened;
   }
 
+  /** Says that the stores which `add` gets end with the page. */
+  expectMemoryStores(): void {
+    this.#areAddedStoresInMemory = true;
+  }
+
   /** Sends the writes of a source's own store, until the signal ends. */
   add(store: WriteStore, ended: AbortSignal): void {
     for (const stores of [this.#ownStores, this.#stores.given]) stores.add(store);
     this.#keepMeasurement();
+    const stopGuarding = this.guard.follow(store, this.#areAddedStoresInMemory);
     const leave = store.subscribe((changes) => this.#route(store, changes));
     ended.addEventListener('abort', () => {
+      stopGuarding();
       leave();
       for (const stores of [this.#ownStores, this.#stores.given]) stores.delete(store);
       this.#route(store, new Map(Array.from(store.writes.keys(), (key) => [key, undefined])));
@@ -268,6 +278,7 @@ export class Outbox implements SenderHost {
 
   #watch({ store, loaded }: OpenedStore): void {
     void loaded.finally(this.hold());
+    this.guard.follow(store, store === this.#stores.memory);
     store.subscribe((changes) => this.#route(store, changes));
   }
 

@@ -20,6 +20,7 @@ import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import { WriteStatus } from '../outbox/write-status.ts';
 import type { WriteChanges, WriteStore } from '../outbox/write-store.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
+import { LeaveGuard } from '../storage/leave-guard.ts';
 import type { Reports } from './reports.ts';
 import { joined, type RowWrite, rowWriteOf } from './row-write.ts';
 import type { Basis, ChangedRow, Identified, Write } from './write.ts';
@@ -71,6 +72,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   readonly #clients = new Map<string, string>();
   /** Each resolves once a new write knows its user, and is in the store. */
   readonly #entering = new Set<Promise<void>>();
+  readonly #leaving = new LeaveGuard();
   #report: Waiting;
   #user: User | null = null;
   #state: 'stopped' | 'starting' | 'showing' = 'stopped';
@@ -146,12 +148,18 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     const entering = maker.then((user) => {
       this.#store.put([{ ...write, user: user ?? null, ...(!isSomebody(user) && { formerUser }) }]);
       this.#entering.delete(entering);
-      this.#ownStatus.set({ waiting: this.#entering.size });
+      this.#showEntering();
       outbox.serve(user ?? null);
       release();
     });
-    this.#ownStatus.set({ waiting: this.#entering.add(entering).size });
+    this.#entering.add(entering);
+    this.#showEntering();
     return unsent;
+  }
+
+  #showEntering(): void {
+    this.#leaving.set(this.#entering.size > 0);
+    this.#ownStatus.set({ waiting: this.#entering.size });
   }
 
   /** @returns undefined if all writes so far are stored; otherwise it resolves once they are, or cannot be */

@@ -198,7 +198,10 @@ export interface Client<Collections = AnyCollections> {
   synced(): Promise<void>;
   /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */
   basedOn(): string;
-  /** Resolves when all is stored and closed. */
+  /**
+   * Resolves when all is stored and closed. It first sends the writes that no storage keeps.
+   * @throws {NotSentError} the client is closed, and some of its mutations are lost
+   */
   close(): Promise<void>;
   /** Closes the client, and deletes all that the storage has of the present user, unsent writes too. */
   clear(): Promise<void>;

@@ -2,6 +2,7 @@
 import type { Connection } from '../../connection/connection.ts';
 import type { User } from '../../connection/users.ts';
 import type { FileSettings } from '../../files/user-files.ts';
+import type { StorageKind } from '../../storage/memory-storage.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import type { StorageMonitor } from '../storage/storage-monitor.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
@@ -12,6 +13,7 @@ import type { CheckedOptions } from './options.ts';
 export interface ClientParts {
   readonly connection: Connection;
   readonly storage: DeviceStorage;
+  readonly storageKind: StorageKind;
   readonly monitor: StorageMonitor;
   readonly chunk: ChunkLoader;
   readonly optional: OptionalChunks;

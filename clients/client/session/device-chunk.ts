@@ -7,6 +7,7 @@ import { Outbox } from '../../outbox/outbox.ts';
 import { type ClientRequest, requestOf } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
+import { LastWrites } from '../mutations/last-writes.ts';
 import { AppResolvers } from '../rows/app-resolvers.ts';
 import type { ResolverOptions } from '../rows/resolver-options.ts';
 import { Absence, mayLackToken } from '../users/absence.ts';
@@ -20,6 +21,7 @@ export class DeviceLayer {
   readonly requestOf = requestOf;
   readonly mayLackToken = mayLackToken;
   readonly absence: Absence;
+  readonly lastWrites: LastWrites;
   readonly adoptFormerWrites: (collections: readonly string[]) => void;
   readonly #parts: DeviceParts;
 
@@ -29,7 +31,8 @@ export class DeviceLayer {
     // The outbox notes since when the device is connected, so it exists before the first session.
     Outbox.of(connection);
     this.absence = new Absence(storage, resolvers);
-    this.#parts = { ...parts, resolvers, absence: this.absence };
+    this.lastWrites = new LastWrites(connection, parts.storageKind);
+    this.#parts = { ...parts, resolvers, absence: this.absence, lastWrites: this.lastWrites };
     this.adoptFormerWrites = formerWritesAdopter(connection, optional.migrations);
     this.adoptFormerWrites(options.scopes.map((name) => JSON.parse(name).collection));
   }

@@ -3,9 +3,11 @@
  * They cannot be stored sooner: only the engine and the schema tell an edit from a sign-in with a password.
  */
 import type { Status } from '../../connection/status.ts';
+import { LeaveGuard } from '../../storage/leave-guard.ts';
 
 export class EarlyMutations {
   readonly #status: Status;
+  readonly #leaving = new LeaveGuard();
   #count = 0;
 
   /** @param status a part of the client's status that nothing else writes to */
@@ -27,11 +29,7 @@ export class EarlyMutations {
 
   #change(difference: number): void {
     this.#count += difference;
-    // A lasting listener would keep the page out of Firefox's back/forward cache. React Native has no such events.
-    if (this.#count > 0) globalThis.addEventListener?.('beforeunload', this.#askBeforeLeaving);
-    else globalThis.removeEventListener?.('beforeunload', this.#askBeforeLeaving);
+    this.#leaving.set(this.#count > 0);
     this.#status.set({ waiting: this.#count });
   }
-
-  readonly #askBeforeLeaving = (event: Event): void => event.preventDefault();
 }

@@ -5,6 +5,7 @@
 import { nobody, type User } from '../../connection/users.ts';
 import { whileDialing } from '../link/early-socket.ts';
 import type { OnlineLink } from '../link/online-link.ts';
+import type { LastWrites } from '../mutations/last-writes.ts';
 import { Mutations } from '../mutations/mutations.ts';
 import type { AppResolvers } from '../rows/app-resolvers.ts';
 import { deviceNameOf } from '../storage/user-storage.ts';
@@ -19,6 +20,7 @@ import { SessionValues } from './session-values.ts';
 export interface DeviceParts extends ClientParts {
   readonly resolvers: AppResolvers;
   readonly absence: Absence;
+  readonly lastWrites: LastWrites;
 }
 
 export interface Device {
@@ -40,7 +42,7 @@ export class UserDevice {
   readonly #link: OnlineLink;
   /** Is set as soon as the session exists, so that it can be ended while it opens. */
   #session: Session | undefined;
-  /** `leaving`: another user has come, or the client is closing. */
+  /** `leaving`: another user has come. */
   #phase: 'present' | 'leaving' | 'ended' = 'present';
 
   constructor(parts: DeviceParts, link: OnlineLink, options: UserClientOptions) {
@@ -70,6 +72,8 @@ export class UserDevice {
     const device = await this.opening;
     if (device === undefined) return;
     await this.mutations.settled();
+    // The mutations of a user who has signed out wait for their return.
+    if (!isCleared && this.#phase === 'present') await this.#parts.lastWrites.send(this.#link, device.session);
     if (!isCleared) await device.values.saved();
     await device.session.close(isCleared);
     await device.later.present?.handBack?.settled();

@@ -19,11 +19,11 @@ export const isLive = ({ query }: Example): boolean => query.startsWith('subscri
 export const variablesOf = ({ variables }: Example): string => JSON.stringify(JSON.parse(variables), undefined, 2);
 
 export const clientSetup = ({ url, needsToken }: Endpoint): string =>
-  `import { createClient, memoryStorage } from 'tideline/client';
+  `import { createClient } from 'tideline/client';
 
 const client = createClient({
   url: ${JSON.stringify(url)},${needsToken ? '\n  accessToken: () => token,' : ''}
-  storage: memoryStorage(), // To work offline in a browser: indexedDbStorage('app')
+  // To work offline in a browser, add storage: indexedDbStorage('app')
 });`;
 
 export function clientCall(example: Example): string {

@@ -14,9 +14,6 @@ import { token } from './session.ts';
 const root = document.querySelector('#root');
 if (root === null) throw new Error('index.html has no element with the id root');
 
-// Otherwise the browser may evict unsent changes. A page over plain http cannot ask.
-if (token) void navigator.storage?.persist?.();
-
 createRoot(root).render(
   <StrictMode>
     <ApolloProvider client={apollo}>

@@ -15,11 +15,8 @@ import { saveBeforeLeaving } from './views/common/leaving.ts';
 const root = document.querySelector('#root');
 if (root === null) throw new Error('index.html has no element with the id root');
 
-if (userId !== undefined) {
-  // Otherwise the browser may evict unsent writes. A page over plain http cannot ask.
-  navigator.storage?.persist?.().catch(() => undefined);
+if (userId !== undefined)
   void import('./api/descriptions.ts').then(({ sendStoredDescriptions }) => sendStoredDescriptions());
-}
 
 saveBeforeLeaving();
 createRoot(root).render(

@@ -64,3 +64,17 @@ it('counts each write once if two processes use one folder', async () => {
 
   expect(await votesOn(device.tab())).toEqual({ [card]: 7 });
 });
+
+it('does not end by itself while only its memory has a write', async () => {
+  const args = [`http://${device.http.host}/graphql`, ann.token, card];
+  await using child = startTypeScript('test/clients/device/unstored-process.ts', args);
+  const closed = once(child.process, 'close');
+  await child.said('synced');
+  device.goOffline();
+  await child.said('queued');
+
+  device.goOnline();
+
+  expect(await closed).toEqual([0, null]);
+  expect(await votesAt(server, card)).toBe(1);
+});
