@@ -2,6 +2,7 @@
 
 import { attachmentLimits } from '../common/limits/attachments.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
+import type { DocumentName } from '../replica/crdt/delta.ts';
 import { mapped, type Steps } from '../replica/environment/turns.ts';
 import { awaitedId, debtorOf, owedCollection } from '../replica/hub-records/owed-attachments.ts';
 import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/group-matches.ts';
@@ -20,15 +21,16 @@ import type { Versions } from '../replica/versions.ts';
 import { type AttachmentAccess, uploadId } from './attachments.ts';
 import { type FormerParents, judgeByParents } from './former-parents.ts';
 import type { Holdings } from './holdings.ts';
+import { everything, nothing } from './judgement.ts';
 import { type Masked, masked } from './masked-queries.ts';
 import { PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
 import type { ReadFrom } from './rule-filter.ts';
 import { isPlain } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
-import { type PastChange, seenPastChange, seenSides } from './seen-change.ts';
-import { type VersionJudge, versionJudge, wholeVersion } from './seen-versions.ts';
-import { both, checkQuery, checkRead, seen, shownPart } from './sight.ts';
+import { type PastChange, type PastJudge, type SeenSides, seenPastChange, seenSides } from './seen-change.ts';
+import { unlimitedJudge, type VersionJudge, versionJudge } from './seen-versions.ts';
+import { both, checkQuery, checkRead, isVisible, predicateOf, seen, shownPart } from './sight.ts';
 import type { Referred, Verdicts } from './verdicts.ts';
 
 export class GuardedReader {
@@ -189,9 +191,23 @@ export class GuardedReader {
     parents: FormerParents = ({ collection, id }) => this.#reader.get(collection, id),
   ): PastChange | undefined {
     if (this.isUnlimited) return change;
-    const stamp = (change.after ?? change.before)?.state.lastStamp;
-    const judge = stamp ? judgeByParents(new PastVerdicts(this.#reader, { time, stamp }), parents) : () => false;
-    return seenPastChange(this.rights, change, seenSides(this.rights, change, judge));
+    return seenPastChange(this.rights, change, seenSides(this.rights, change, this.#pastJudge(change, time, parents)));
+  }
+
+  /** The sides of a change whose values the rule `access.history` opens to the principal (H7). */
+  sidesInHistory(change: PastChange & DocumentName, time: number, parents: FormerParents): SeenSides {
+    const rule = this.rights.history(change.collection) ?? nothing;
+    const present = this.#reader.get(change.collection, change.id);
+    // Only its removal has the last values of a removed document, so a condition cannot be tested for earlier changes.
+    const isOpen = present
+      ? isVisible(this.rights, present, this.referred) && predicateOf(rule)(present, this.referred)
+      : rule === everything || change.kind === 'removed';
+    return seenSides(this.rights, change, this.#pastJudge(change, time, parents), isOpen ? rule : nothing);
+  }
+
+  #pastJudge({ before, after }: PastChange, time: number, parents: FormerParents): PastJudge {
+    const stamp = (after ?? before)?.state.lastStamp;
+    return stamp ? judgeByParents(new PastVerdicts(this.#reader, { time, stamp }), parents) : () => false;
   }
 
   /**
@@ -200,7 +216,7 @@ export class GuardedReader {
    * @param id undefined for all documents
    */
   versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
-    if (this.isUnlimited) return wholeVersion;
+    if (this.isUnlimited) return unlimitedJudge;
     if (id === undefined) return undefined;
     return versionJudge(
       { rights: this.rights, reader: this.#reader, versions, subject: this.subject },

@@ -4,17 +4,19 @@
  * The principal must see the document now or, if it is removed, as it was at its removal. Then each version is judged
  * like the event of a sink: by its own fields, and by the documents that it references.
  *
- * The rule `access.history` must hold wherever the read rules must. Without that rule, an anonymous visitor gets no
- * removed document and no author.
+ * The rule `access.history` must hold wherever the read rules must. Without that rule, a user gets only the versions
+ * that they wrote.
  */
 
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { allPaths, writesBetween, writtenPaths } from '../replica/crdt/written-paths.ts';
+import { done, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../replica/versions.ts';
 import { judgeByParents } from './former-parents.ts';
+import { OwnVersions } from './own-versions.ts';
 import { type Moment, PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
 import { joinedIds, type RuleFilter, type Some } from './rule-filter.ts';
@@ -35,11 +37,28 @@ interface Sight {
   readonly subject: string | undefined;
 }
 
-/** Gives undefined for a version of which the principal may know nothing. */
-export type VersionJudge = (version: DocumentVersion) => SeenVersion | undefined;
+/** Takes versions newest first, and gives undefined for one of which the principal may know nothing. */
+export type VersionJudge = (version: DocumentVersion) => Steps<SeenVersion | undefined>;
+
+type JudgeByRules = (version: DocumentVersion) => SeenVersion | undefined;
+
+export const unlimitedJudge: VersionJudge = (version) => done(wholeVersion(version));
 
 /** @returns undefined if the principal may know nothing of the document's history */
 export function versionJudge(sight: Sight, document: DocumentName): VersionJudge | undefined {
+  const { rights, versions, subject } = sight;
+  const judge = judgeByRules(sight, document);
+  if (judge === undefined) return undefined;
+  if (rights.history(document.collection) !== undefined) return (version) => done(judge(version));
+  if (subject === undefined) return undefined;
+  const own = new OwnVersions(versions, subject);
+  return (version) => {
+    const seen = own.has(version) ? judge(version) : undefined;
+    return seen ? own.narrowed(version, seen) : done(undefined);
+  };
+}
+
+function judgeByRules(sight: Sight, document: DocumentName): JudgeByRules | undefined {
   const { reader, versions } = sight;
   const present = reader.get(document.collection, document.id);
   // The last version is no removal while this replica has the removal only in its journal, or has evicted the document.
@@ -57,25 +76,22 @@ function judgeWith(
   sight: Sight,
   present: StoredDocument | undefined,
   last: DocumentVersion | undefined,
-): VersionJudge | undefined {
+): JudgeByRules | undefined {
   const { rights, reader, versions } = sight;
   const verdictsAt = (version: DocumentVersion, { state }: StoredDocument) =>
     new Verdicts(sight, version, { time: version.time, stamp: state.lastStamp }, last?.transaction);
   const judged = present ?? last?.after() ?? last?.before();
   if (judged === undefined) return undefined;
   const rule = rights.history(judged.collection);
-  const isRestricted = sight.subject === undefined && rule === undefined;
   const referred = last ? verdictsAt(last, judged) : reader;
-  if (!isVisible(rights, judged, referred) || (isRestricted && present === undefined)) return undefined;
+  if (!isVisible(rights, judged, referred)) return undefined;
   if (rule && !predicateOf(rule)(judged, referred)) return undefined;
   // A hidden field that names the writer also hides the version's author, even after a deploy has deleted its
   // definition.
-  const hidesAuthor = isRestricted || rights.retired(judged.collection).some(({ namesAuthor }) => namesAuthor);
+  const hidesAuthor = rights.retired(judged.collection).some(({ namesAuthor }) => namesAuthor);
   return (version) => {
     const change = wholeVersion(version);
     const verdicts = verdictsAt(version, change.after ?? change.before ?? judged);
-    // The version may belong to a removed document whose id is in use again.
-    if (isRestricted && verdicts.target(judged.collection, judged.id) === undefined) return undefined;
     const sides = seenSides(rights, change, judgeOf(version, verdicts, versions), rule);
     const seen = (sides.before ?? sides.after) && seenPastChange(rights, change, sides);
     const hidden = [sides.before, sides.after].flatMap((side) => side?.hidden ?? []);
@@ -93,7 +109,7 @@ function firstChange(versions: Iterable<DocumentVersion>): DocumentVersion | und
   return undefined;
 }
 
-export function wholeVersion(version: DocumentVersion): SeenVersion {
+function wholeVersion(version: DocumentVersion): SeenVersion {
   const { collection, kind, writes, subject } = version;
   const [before, after] = [version.before(), version.after()];
   // A removal that leaves a remnant names only the root, which has no keypath.

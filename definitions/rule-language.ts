@@ -245,7 +245,7 @@ export interface Access<Fields> {
   readonly remove?: WriteRules<Fields>;
   /**
    * Judges a document and each of its versions, in addition to `read`; `[]` leaves the versions to the admin. Without
-   * this rule all readers get the versions, but a visitor gets no `subject` and no removed document.
+   * this rule, a user gets only the versions that they wrote, and a feed gives users no former values.
    */
   readonly history?: Rules<Fields>;
 }

@@ -19,7 +19,10 @@ export type SinkChange<Collections extends Sources = Sources, Names extends keyo
     readonly kind: 'created' | 'updated' | 'removed';
     /** The keypaths that were written, such as `title` or `address.city`. */
     readonly paths: readonly string[];
-    /** The document just before the transaction, if the sink asks for it; null if there was none. */
+    /**
+     * The document just before the transaction, if the sink asks for it; null if there was none. A user who pulls the
+     * events gets it only under the rule `access.history`.
+     */
     readonly before?: DocumentOf<Collections[Name]> | null;
     /** The document just after the transaction; null if it was removed. */
     readonly after: DocumentOf<Collections[Name]> | null;

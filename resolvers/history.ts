@@ -71,8 +71,8 @@ export function history(_: unknown, args: HistoryArguments, context: Context): M
       id === undefined
         ? versions.ofCollection(collection, kind, number)
         : versions.ofDocument({ collection, id }, number),
-    judge(version) {
-      const seen = !version.isIdle && judge(version);
+    *judge(version) {
+      const seen = !version.isIdle && (yield* judge(version));
       return seen && isWanted(seen) ? seen : undefined;
     },
   };
@@ -141,7 +141,7 @@ function* pageOf(
     const { number, transaction, time } = version;
     const taken = transaction === end?.transaction ? end.taken + 1 : 1;
     below = taken > perTransaction ? version.firstNumber : number;
-    const seen = taken > perTransaction ? undefined : listing.judge(version);
+    const seen = taken > perTransaction ? undefined : yield* listing.judge(version);
     if (seen === undefined) continue;
     if (nodes.length === first) return page(true);
     for (const side of [seen.before, seen.after]) if (side) memory.retain(sizeOfDocument(side.state).memoryBytes, side);

@@ -1,6 +1,6 @@
 /** Lists each change that shows somebody more than before, or that cannot be proved to show no more. */
 import { type ExposedSink, type Exposure, exposureOf } from '../../access/exposure.ts';
-import { and, everybody, implies, isSignedIn, nobody } from '../../access/formulas.ts';
+import { and, implies, isSignedIn, nobody } from '../../access/formulas.ts';
 import { namesField } from '../../access/guarded-fields.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
@@ -99,15 +99,18 @@ function fieldChanges(
 function historyChanges({ plural, was, is }: Compared, formerDays: number, days: number): readonly Change[] {
   const former = was.given('history');
   const rule = is.given('history');
-  const readers = and([is.whoMay('read'), rule ?? everybody]);
+  const readers = and([is.whoMay('read'), rule ?? isSignedIn]);
   const wider = (what: string): readonly Change[] => [{ effect: 'wider', plural, what }];
-  if (days === 0 || implies(readers, nobody)) return [];
-  if (formerDays === 0)
-    return wider(`gets a history, which ${rule ? 'its rule shows to users' : 'all its readers see'}`);
-  if (former && !implies(readers, former))
-    return wider(rule ? 'has a history rule that may allow more' : 'loses its history rule');
-  if (!former && rule && !implies(readers, isSignedIn))
-    return wider('gets a history rule that shows authors and removed documents to visitors');
+  if (implies(readers, nobody)) return [];
+  // A feed shows former values under this rule, even at a site without a history.
+  if (rule && !former) return wider('gets a history rule, which shows users the versions that others wrote');
+  if (rule && former && !implies(readers, former)) return wider('has a history rule that may allow more');
+  if (days === 0) return [];
+  if (!rule) {
+    const isOpened = formerDays > 0 && former !== undefined && !implies(readers, former);
+    return isOpened ? wider('loses its history rule, so writers get their own versions') : [];
+  }
+  if (formerDays === 0) return wider('gets a history, which its rule shows to users');
   return days > formerDays ? wider(`shows its versions for ${days} days instead of ${formerDays}`) : [];
 }
 

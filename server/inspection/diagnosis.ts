@@ -22,7 +22,7 @@ import type { Environment } from '../config/kinds.ts';
 import { isOpen } from '../identity/settings.ts';
 import { readEndpoint } from '../sinks/webhook.ts';
 import { advice, clockToleranceSeconds, counted, fault, good } from './findings.ts';
-import { judgeHistoryRules } from './history-findings.ts';
+import { judgeHistoryOption } from './history-findings.ts';
 import { judgeSpokeSecret } from './link-findings.ts';
 import { diagnoseBucket, judgeRoom, type LogState } from './snapshot-findings.ts';
 import { diagnoseVersioning } from './versioning-findings.ts';
@@ -44,7 +44,7 @@ export async function diagnose(
   const { redisUrl, identity, hub } = configuration;
   return [
     ...diagnoseDefinitions(configuration, definitions, environment),
-    ...judgeHistoryRules(definitions),
+    ...judgeHistoryOption(definitions),
     ...(configuration.compression === 'auto' ? [compressionIsPartial] : []),
     ...(hub || definitions.spokes ? await judgeSpokeSecret(identity, hub) : []),
     ...(await diagnoseDisk(configuration)),

@@ -9,35 +9,7 @@ const historyIsOff: Finding = advice(
   'The site keeps no history, so a wrong write cannot be undone: add history: { days: 30 } to the options of defineCollections',
 );
 
-export const judgeHistoryRules = (definitions: Definitions): readonly Finding[] =>
-  definitions.history ? [...missingRules(definitions), ...feedsBesideRules(definitions)] : [historyIsOff];
-
-/** Warns of a feed beside the rule `access.history`: a feed shows former values too, under a rule of its own. */
-function feedsBesideRules(definitions: Definitions): readonly Finding[] {
-  return (definitions.sinks ?? []).flatMap(({ name, collections, read }) => {
-    const isLimited = (collection: string) =>
-      definitions
-        .get(collection)
-        ?.access?.history?.every(({ grantee, where }) => where !== undefined || grantee.to === 'roles');
-    const limited = collections.filter(isLimited);
-    if (read === undefined || read.to === 'roles' || limited.length === 0) return [];
-    return advice(
-      `The sink ${name} shows its readers former values of ${limited.join(', ')}, whatever access.history says: give its option read a role, or take these collections out`,
-    );
-  });
-}
-
-function missingRules({ collections, otherRules }: Definitions): readonly Finding[] {
-  const names = [...collections, { name: 'otherCollections', access: otherRules }]
-    .filter(({ access }) => access !== undefined && access.read.length > 0 && access.history === undefined)
-    .map(({ name }) => name);
-  if (names.length === 0) return [];
-  return [
-    advice(
-      `All readers of ${names.join(', ')} see former values, and signed-in readers see who wrote them: say who may with access.history, such as history: role('editor'), or history: [] for the admin alone`,
-    ),
-  ];
-}
+export const judgeHistoryOption = ({ history }: Definitions): readonly Finding[] => (history ? [] : [historyIsOff]);
 
 const fullShare = 0.9;
 

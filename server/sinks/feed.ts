@@ -246,7 +246,7 @@ export class Feed implements FeedHandler {
     const lines = open.flatMap((stored, index) => {
       const [{ cursor }, event] = [stored, shown[index]];
       if (event === undefined) return [];
-      const kept = filteredEvent(event, sink.definition)?.changes ?? [];
+      const kept = rights.isUnlimited ? (filteredEvent(event, sink.definition)?.changes ?? []) : event.changes;
       const changes = markOf ? kept.map((change) => ({ ...change, mark: markOf(change) })) : kept;
       const erased = erasedIn(stored).filter(({ collection }) => sink.definition.collections.includes(collection));
       // Their order would tell which document owned which.

@@ -70,7 +70,10 @@ export class Sink {
     return status;
   }
 
-  /** One for each event, before the sink's filter. @param ofReader rights in the place of the sink's own */
+  /**
+   * One for each event, before the sink's filter.
+   * @param ofReader the rights of a user who pulls the events. They are filtered then, as the user lacks some values
+   */
   *show(events: readonly SinkEvent[], ofReader?: Rights): Steps<readonly ShownEvent[]> {
     const { replica, definitions } = this.#options;
     const rights = ofReader ?? this.#options.rightsOf(this.#principal);
@@ -83,7 +86,7 @@ export class Sink {
       definitions,
       reader,
       parentsAt: (event, change) => this.#parents.at(event, change),
-      learnsAllErasures: ofReader === undefined,
+      shownTo: ofReader === undefined ? 'receiver' : 'user',
     };
     const shown: ShownEvent[] = [];
     for (const event of events) {

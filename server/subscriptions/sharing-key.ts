@@ -71,8 +71,9 @@ function personOf(operation: Operation, request: OperationRequest, rights: Right
   const { fieldNames } = usedNamesOf(operation.document);
   const asksForViewer = operation.definition.operation === 'query' && fieldNames.has('viewer');
   if (operation.runsCustomResolvers || asksForViewer) return principal;
-  // The URL of an attachment is signed for one principal, and `writes` lists the reader's own writes.
-  const isPersonal = (!rights.isUnlimited && fieldNames.has('url')) || fieldNames.has('writes');
+  // The URL of an attachment is signed for one principal, and `history` and `writes` list the reader's own writes.
+  const isForUser = !rights.isUnlimited && (fieldNames.has('url') || fieldNames.has('history'));
+  const isPersonal = isForUser || fieldNames.has('writes');
   return isPersonal ? (principal.subject ?? null) : undefined;
 }
 
@@ -89,8 +90,6 @@ function askedText(operation: Operation, request: OperationRequest, rights: Righ
   return canonicalJson([
     actsAsAdmin(request, rights),
     principal.viewed !== undefined,
-    // A watched query may read the history, of which a visitor gets less than a user with the same rights.
-    operation.definition.operation === 'query' && principal.subject === undefined,
     isTokenAsked(request),
     asksForIdentities(request),
     localCollectionsOf(request) ?? null,

@@ -2,8 +2,9 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { historyLimits } from '../../common/limits/history.ts';
+import { anyone } from '../../definitions/language.ts';
 import { scaled } from '../seed.ts';
-import { itemsWithoutRules, randomReaders } from './random-readers.ts';
+import { itemsWithoutRules, readersUnder } from './random-readers.ts';
 import { fields, ids, looseIds, writes } from './requests.ts';
 import { Worlds } from './worlds.ts';
 
@@ -42,7 +43,7 @@ it('H7: a reader cannot tell apart two histories that differ in what the reader 
   let versions = 0;
   const steps = fc.array(step, { minLength: 10, maxLength: 25 });
   const property = fc.property(
-    randomReaders,
+    readersUnder(anyone),
     fc.subarray(all),
     steps,
     filters,

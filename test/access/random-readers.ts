@@ -143,18 +143,23 @@ export interface Reader {
   readonly rules?: unknown;
 }
 
-export const randomReaders: fc.Arbitrary<Reader> = fc
-  .record({
-    hidden: hiddenFrom,
-    read: rulesWith(conditionsOfReads),
-    create: rules,
-    update: updates,
-    remove: rules,
-    reader: readers,
-  })
-  .map(({ hidden, reader, ...access }) => {
-    const definitions = checkDefinitions(
-      defineCollections({ items: collection('Item', fieldsOf(hidden), { access }), shares }),
-    );
-    return { principal: reader, rights: rightsByRules(definitions)(reader), rules: { hidden, access } };
-  });
+/** @param history the rule of that name */
+export const readersUnder = (history: Rules<FieldDefinitions> | undefined): fc.Arbitrary<Reader> =>
+  fc
+    .record({
+      hidden: hiddenFrom,
+      read: rulesWith(conditionsOfReads),
+      create: rules,
+      update: updates,
+      remove: rules,
+      reader: readers,
+    })
+    .map(({ hidden, reader, ...given }) => {
+      const access = { ...given, ...(history && { history }) };
+      const definitions = checkDefinitions(
+        defineCollections({ items: collection('Item', fieldsOf(hidden), { access }), shares }),
+      );
+      return { principal: reader, rights: rightsByRules(definitions)(reader), rules: { hidden, access } };
+    });
+
+export const randomReaders = readersUnder(undefined);

@@ -74,12 +74,12 @@ it.each([
   ["t.role('staff')", 't.signedIn', [`otherCollections ${mayAllowMore}`]],
   ['api: false,', '', ['codes had api: false, and its readers get it.']],
   ['generic: false', 'generic: true', ['api.generic is on, and users get the generic fields.']],
-  [", history: t.role('legal')", '', ['charts loses its history rule.']],
+  [", history: t.role('legal')", '', ['charts loses its history rule, so writers get their own versions.']],
   ["'legal'", "'legal', 'press'", ['charts has a history rule that may allow more.']],
   [
     't.anyone',
     't.anyone, history: t.anyone',
-    ['news gets a history rule that shows authors and removed documents to visitors.'],
+    ['news gets a history rule, which shows users the versions that others wrote.'],
   ],
   ["t.role('hr')", 't.signedIn', [`posts ${decides} its create rule may allow more.`]],
   ["write: t.role('chief')", '', [`posts.job ${decides} more users may write it.`]],
@@ -104,15 +104,13 @@ it.each([
 it('names the collections whose history users get', async () => {
   const { stdout } = await check([clinic.replace('history: { days: 30 },', '')], clinic);
 
-  expect(widerIn(stdout)).toContain('wards gets a history, which all its readers see.');
-  expect(stdout).not.toContain('posts');
+  expect(widerIn(stdout)).toEqual(['charts gets a history, which its rule shows to users.']);
 });
 
 it('names the collections whose history gets longer', async () => {
   const { stdout } = await check([clinic], clinic.replace('days: 30', 'days: 90'));
 
-  expect(widerIn(stdout)).toContain('wards shows its versions for 90 days instead of 30.');
-  expect(stdout).not.toContain('posts');
+  expect(widerIn(stdout)).toEqual(['charts shows its versions for 90 days instead of 30.']);
 });
 
 it('names a default that rules begin to read in older documents', async () => {

@@ -20,7 +20,7 @@ export const collections = {
   teams: collection(
     'Team',
     { name: string(), founder: id({ onCreate: claim('sub') }) },
-    { access: { read: signedIn(isMember), create: signedIn, remove: signedIn(isMember) } },
+    { access: { read: signedIn(isMember), create: signedIn, remove: signedIn(isMember), history: signedIn } },
   ),
   seats: collection(
     'Seat',
@@ -41,7 +41,10 @@ export const collections = {
       labels: setOf(string()),
       updatedAt: dateTime({ onWrite: now }),
     },
-    { strict: true, access: { read: inMyTeam, create: inMyTeam, update: inMyTeam, remove: inMyTeam } },
+    {
+      strict: true,
+      access: { read: inMyTeam, create: inMyTeam, update: inMyTeam, remove: inMyTeam, history: signedIn },
+    },
   ),
 };
 

@@ -107,6 +107,8 @@ export const collections = {
         create: byMember,
         update: signedIn({ workspace: { is: member } }, { only: { set: editable, remove: editable } }),
         remove: [signedIn(ownsWorkspace), byAuthor],
+        // The activity of an issue shows the edits of all members.
+        history: byMember,
       },
       beforeCommit({ before, after, get }) {
         if (!after?.assignee || after.assignee === before?.assignee) return undefined;

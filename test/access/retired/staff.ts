@@ -5,7 +5,13 @@ import { openSite, type Site, user } from '../../server/sinks/site.ts';
 type Fields = Parameters<typeof t.collection>[1];
 
 export const forBilling = { read: t.role('billing') };
-export const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn, remove: t.signedIn };
+export const access = {
+  read: t.signedIn,
+  create: t.signedIn,
+  update: t.signedIn,
+  remove: t.signedIn,
+  history: t.signedIn,
+};
 
 export const staffWith = (fields: Fields, options: object = {}): object =>
   t.defineCollections(

@@ -33,7 +33,7 @@ export const collectionsWith = (plugins: SiteOptions['plugins'], api?: SiteOptio
           notes: json(),
           project: reference('projects', { reverse: 'tasks', index: true }),
         },
-        { access: { read: members, create: members, update: members, remove: members } },
+        { access: { read: members, create: members, update: members, remove: members, history: members } },
       ),
     },
     {

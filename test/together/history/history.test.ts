@@ -31,12 +31,12 @@ const sources = {
   notes: collection(
     'Note',
     { task: reference('tasks', { onRemove: 'removeDependents' }), text: string(), score: int({ read: role('boss') }) },
-    { access: { read: onMyTask, create: onMyTask, update: onMyTask, remove: onMyTask } },
+    { access: { read: onMyTask, create: onMyTask, update: onMyTask, remove: onMyTask, history: signedIn } },
   ),
   ballots: collection(
     'Ballot',
     { voter: id({ onCreate: claim('sub'), read: role('boss') }), vote: string() },
-    { access: { read: signedIn, create: signedIn } },
+    { access: { read: signedIn, create: signedIn, history: signedIn } },
   ),
 };
 const kept = { history: { days: 30 } };

@@ -3,7 +3,6 @@ import * as fc from 'fast-check';
 import { createClient } from 'graphql-ws';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   anyone,
   boolean,
@@ -19,7 +18,6 @@ import {
   sink,
   string,
 } from '../../../definitions/language.ts';
-import { judgeHistoryRules } from '../../../server/inspection/history-findings.ts';
 import { scaled } from '../../seed.ts';
 import { admin, user } from '../../server/sinks/site.ts';
 import { openPeer, openSite, type Site } from '../../server/sinks/world-site.ts';
@@ -29,7 +27,7 @@ const me = { eq: claim('sub') };
 const inMyWard = { ward: { is: { posts: { some: { user: me } } } } };
 const asDoctor = { ward: { is: { posts: { some: { user: me, rank: { eq: 'doctor' } } } } } };
 const onChart = (access: object) => (type: string) =>
-  collection(type, { chart: reference('charts'), text: string() }, { access });
+  collection(type, { chart: reference('charts'), text: string() }, { access: { ...access, history: signedIn } });
 const sources = {
   wards: collection('Ward', { name: string() }),
   posts: collection('Post', { ward: reference('wards', { reverse: 'posts' }), user: id(), rank: string() }),
@@ -44,9 +42,13 @@ const sources = {
   bills: collection(
     'Bill',
     { chart: reference('charts'), text: string({ read: signedIn({ chart: { is: inMyWard } }) }) },
-    { access: { read: signedIn } },
+    { access: { read: signedIn, history: signedIn } },
   ),
-  answers: collection('Answer', { text: string() }, { access: { read: anyone, create: anyone } }),
+  answers: collection(
+    'Answer',
+    { text: string(), mood: string() },
+    { access: { read: anyone, create: anyone, update: signedIn, remove: signedIn } },
+  ),
   pages: collection('Page', { text: string() }, { access: { read: anyone, create: anyone, history: anyone } }),
   votes: collection('Vote', { text: string() }, { access: { read: anyone, history: role('auditor') } }),
   tips: collection('Tip', { text: string() }, { access: { read: anyone, history: [] } }),
@@ -251,36 +253,163 @@ describe('a feed that began to store the charts later', () => {
 });
 
 describe('without a rule for the history', () => {
-  it('a visitor learns no author, also beside a user who watches the same versions', async () => {
-    const site = await openSite(defineCollections({ answers: sources.answers }, { api: { generic: true }, history }));
-    await site.run(`mutation { ${put('answers/a')} }`, ann);
-    const query = historyOf('answers/a', 'subject');
+  const openForum = () =>
+    openSite(defineCollections({ answers: sources.answers }, { api: { generic: true }, history }));
+  const writeAs = (site: Site, headers: typeof ann, field: string) => site.run(`mutation { ${field} }`, headers);
 
-    expect(await versionsOf(site, 'answers/a', visitor)).toEqual([{ subject: null }]);
-    expect((await watch(site, query, bob)()).data.history.nodes).toEqual([{ subject: 'ann' }]);
-    expect((await watch(site, query, visitor)()).data.history.nodes).toEqual([{ subject: null }]);
+  it('only the admin and its writer read a version', async () => {
+    const site = await openForum();
+    await writeAs(site, ann, put('answers/a', 'text: "key"'));
+    await writeAs(site, ann, put('answers/a', 'text: "clean"'));
+
+    for (const reader of [ann, admin])
+      expect(await textsInHistory(site, 'answers/a', reader)).toEqual(['>key', 'key>clean']);
+    for (const reader of [bob, visitor]) expect(await textsInHistory(site, 'answers/a', reader)).toEqual([]);
   });
 
-  it('a visitor reads no removed document, also after taking its id', async () => {
-    const site = await openClinic();
-    await write(site, put('answers/a', 'text: "rude"'));
-    await write(site, remove('answers/a'));
+  it('a visitor reads no version that a visitor wrote', async () => {
+    const site = await openForum();
+    await writeAs(site, visitor, put('answers/a', 'text: "key"'));
 
-    expect(await textsInHistory(site, 'answers/a', bob)).toEqual(['>rude', 'rude>']);
     expect(await textsInHistory(site, 'answers/a', visitor)).toEqual([]);
-    await site.run(`mutation { ${put('answers/a', 'text: "new"')} }`, visitor);
-    expect(await textsInHistory(site, 'answers/a', visitor)).toEqual(['>new']);
   });
 
-  it('doctor advises a rule for the collections that users read', () => {
-    const { wards, answers, pages, tips } = sources;
-    const findingsOf = (collections: Parameters<typeof defineCollections>[0]) =>
-      judgeHistoryRules(checkDefinitions(defineCollections(collections, { history })));
+  it('users with equal rights who watch one query each get their own versions', async () => {
+    const site = await openForum();
+    const query = historyOf('answers/a', 'subject');
+    await writeAs(site, ann, put('answers/a'));
+    const ofAnn = watch(site, query, ann);
+    expect((await ofAnn()).data.history.nodes).toEqual([{ subject: 'ann' }]);
 
-    expect(findingsOf({ wards, answers, pages, tips })).toEqual([
-      { kind: 'advice', text: expect.stringMatching(/readers of answers see.*access\.history/) },
+    const ofBob = watch(site, query, bob);
+    expect((await ofBob()).data.history.nodes).toEqual([]);
+    await writeAs(site, bob, put('answers/a', 'mood: "glad"'));
+
+    const next = JSON.stringify(await ofBob());
+    expect([next.includes('bob'), next.includes('ann')]).toEqual([true, false]);
+  });
+
+  it('a removed document is for its writers and its remover', async () => {
+    const site = await openForum();
+    await writeAs(site, ann, put('answers/a', 'text: "rude"'));
+    await writeAs(site, bob, remove('answers/a'));
+
+    expect(await textsInHistory(site, 'answers/a', ann)).toEqual(['>rude']);
+    expect(await textsInHistory(site, 'answers/a', bob)).toEqual(['rude>']);
+    expect(await textsInHistory(site, 'answers/a', await user('eve'))).toEqual([]);
+  });
+
+  it.each([
+    ['edited it out', put('answers/a', 'text: "clean"')],
+    ['removed the document', remove('answers/a')],
+  ])('the version of another field loses a value once somebody else has %s', async (_, retraction) => {
+    const site = await openForum();
+    await writeAs(site, ann, put('answers/a', 'text: "key"'));
+    await writeAs(site, bob, put('answers/a', 'mood: "glad"'));
+    expect(await textsInHistory(site, 'answers/a', bob)).toEqual(['key>key']);
+
+    await writeAs(site, ann, retraction);
+
+    const [{ before, after }] = await versionsOf(site, 'answers/a', bob, 'before after');
+    expect([before, after]).toEqual([{ _id: 'a' }, { _id: 'a', mood: 'glad' }]);
+  });
+
+  it('writing the same value again does not keep it', async () => {
+    const site = await openForum();
+    await writeAs(site, ann, put('answers/a', 'text: "key"'));
+    await writeAs(site, bob, 'updateAnswer(id: "a", set: { text: "key", mood: "glad" }) { __typename }');
+
+    await writeAs(site, ann, put('answers/a', 'text: "clean"'));
+
+    expect(await textsInHistory(site, 'answers/a', bob)).toEqual(['>']);
+  });
+
+  it('the only writer of a document reads whole versions', async () => {
+    const site = await openForum();
+    await writeAs(site, ann, put('answers/a', 'text: "old"'));
+    await writeAs(site, ann, put('answers/a', 'mood: "glad"'));
+    await writeAs(site, ann, put('answers/a', 'text: "new"'));
+
+    expect(await textsInHistory(site, 'answers/a', ann)).toEqual(['>old', 'old>old', 'old>new']);
+  });
+
+  it('a later page withholds what a version before its cursor has edited out', async () => {
+    const site = await openForum();
+    await writeAs(site, ann, put('answers/a', 'text: "key"'));
+    await writeAs(site, bob, put('answers/a', 'mood: "glad"'));
+    await writeAs(site, ann, put('answers/a', 'text: "clean"'));
+    await writeAs(site, bob, put('answers/a', 'mood: "sad"'));
+    const page = async (more: string) => {
+      const query = `{ history(collection: "answers", id: "a", ${more}) { nodes { after } pageInfo { endCursor } } }`;
+      return Object(await site.run(query, bob)).history;
+    };
+
+    const { endCursor } = (await page('first: 1')).pageInfo;
+
+    expect((await page(`after: "${endCursor}"`)).nodes).toEqual([{ after: { _id: 'a', mood: 'glad' } }]);
+  });
+});
+
+describe('a feed that users pull', () => {
+  const collections = ['answers', 'tips', 'votes', 'charts'] as const;
+  const all = feed({ collections, before: true, read: signedIn });
+
+  async function changesIn(site: Site, headers: typeof ann, collection: string) {
+    const lines = (await (await fetch(`${site.url}/events/all`, { headers })).text()).split('\n');
+    return lines
+      .flatMap((line) => (line === '' ? [] : JSON.parse(line).changes))
+      .filter((change) => change.collection === collection)
+      .map(({ kind, before, after, valuesLeftOut }) => [kind, before, after?.text, valuesLeftOut]);
+  }
+
+  it.each(['answers', 'tips', 'votes'])('has only the present values of %s, whose history is closed', async (name) => {
+    const site = await openClinic({ sinks: { all } });
+    await write(site, put(`${name}/a`, 'text: "key"'));
+    await write(site, put(`${name}/a`, 'text: "clean"'));
+
+    expect(await changesIn(site, bob, name)).toEqual([
+      ['created', null, undefined, true],
+      ['updated', undefined, 'clean', undefined],
     ]);
-    expect(findingsOf({ wards, pages, tips })).toEqual([]);
+    await write(site, remove(`${name}/a`));
+    expect(await changesIn(site, bob, name)).toEqual([
+      ['created', null, undefined, true],
+      ['updated', null, undefined, true],
+      ['removed', undefined, undefined, undefined],
+    ]);
+    expect(await textsInFeed(site, `${name}/a`, admin)).toEqual(['>key', 'key>clean', 'clean>']);
+  });
+
+  it('has former values for those whom the history rule allows', async () => {
+    const site = await openClinic({ sinks: { all } });
+    await write(site, put('votes/v', 'text: "yes"'));
+    await write(site, remove('votes/v'));
+
+    expect(await textsInFeed(site, 'votes/v', await user('bob', 'auditor'))).toEqual(['>yes', 'yes>']);
+  });
+
+  it('has no former values once the history rule fails for the document as it is', async () => {
+    const site = await openClinic({ sinks: { all } });
+    await write(site, put('posts/ann', 'rank: "doctor"'), put('posts/b', 'ward: "b", user: "ann"'));
+    await write(site, put('charts/d', 'ward: "a", text: "internal"'));
+    await write(site, put('charts/d', 'text: "clean"'));
+    expect(await textsInFeed(site, 'charts/d', ann)).toEqual(['>internal', 'internal>clean']);
+
+    await write(site, put('charts/d', 'ward: "b"'));
+    expect(await textsInFeed(site, 'charts/d', ann)).toEqual(['>', '>', '>clean']);
+    await write(site, remove('charts/d'));
+    expect(await textsInFeed(site, 'charts/d', ann)).toEqual(['>', '>', '>', '>']);
+  });
+
+  it('is filtered by the values that it withholds', async () => {
+    const filter = ({ before, after }: Partial<Change>) => before?.text === 'key' || after?.text === 'wanted';
+    const site = await openClinic({ sinks: { all: feed({ collections, before: true, read: signedIn, filter }) } });
+    for (const text of ['key', 'other', 'wanted', 'last']) await write(site, put('tips/t', `text: "${text}"`));
+
+    expect(await changesIn(site, bob, 'tips')).toEqual([
+      ['updated', null, undefined, true],
+      ['updated', null, undefined, true],
+    ]);
   });
 });
 
@@ -308,18 +437,6 @@ describe('access.history', () => {
 
     await write(site, put('posts/ann', 'rank: "nurse"'));
     expect(JSON.stringify(await next())).not.toContain('CREATED');
-  });
-
-  it('does not govern a feed that users pull, of which doctor warns', () => {
-    const { tips, pages } = sources;
-    const sinks = {
-      open: feed({ collections: ['tips', 'pages'], read: signedIn }),
-      closed: feed({ collections: ['tips'] }),
-    };
-
-    expect(judgeHistoryRules(checkDefinitions(defineCollections({ tips, pages }, { history, sinks })))).toEqual([
-      { kind: 'advice', text: expect.stringMatching(/sink open .* of tips,/) },
-    ]);
   });
 
   it('judges each version', async () => {
@@ -363,5 +480,5 @@ it('tells the admin whether a user, the admin, a visitor or a job wrote a versio
   expect(await versionsOf(site, 'answers', admin, 'authorKind')).toEqual(
     ['JOB', 'VISITOR', 'ADMIN', 'USER'].map((authorKind) => ({ authorKind })),
   );
-  expect(await versionsOf(site, 'answers/admin', ann, 'authorKind')).toEqual([{ authorKind: null }]);
+  expect(await versionsOf(site, 'answers/ann', ann, 'authorKind')).toEqual([{ authorKind: null }]);
 });

@@ -44,7 +44,7 @@ export default defineCollections(
         updatedAt: dateTime({ onWrite: now }),
         until,
       },
-      { access: all(signedIn(inMyTeam)), indexes: [['title']], search: ['title'] },
+      { access: { ...all(signedIn(inMyTeam)), history: signedIn }, indexes: [['title']], search: ['title'] },
     ),
     comments: collection(
       'Comment',

@@ -48,7 +48,7 @@ export default defineCollections(
         updatedAt: dateTime({ onWrite: now }),
       },
       {
-        access: { ...all(member), create: signedIn({ ...inMyTeam, createdBy: me }) },
+        access: { ...all(member), create: signedIn({ ...inMyTeam, createdBy: me }), history: member },
         // Members change tasks at replicas that are cut off, which would refuse a checked write.
         merges: true,
         beforeCommit: ({ before, after }) =>

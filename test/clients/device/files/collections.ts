@@ -35,7 +35,7 @@ export default defineCollections(
         plans: list(attachment()),
         invoice: attachment({ read: signedIn({ title: { eq: 'billed' } }) }),
       },
-      { access: { read: ofMyBoard, create: ofMyBoard, update: ofMyBoard, remove: ofMyBoard } },
+      { access: { read: ofMyBoard, create: ofMyBoard, update: ofMyBoard, remove: ofMyBoard, history: ofMyBoard } },
     ),
     photos: collection(
       'Photo',
