@@ -16,7 +16,11 @@ const fieldType: z.ZodType<Field> = z.lazy(() =>
   }),
 );
 
-const answerType = z.object({ fields: z.record(z.string(), fieldType).nullable(), isClosed: z.boolean().optional() });
+const answerType = z.object({
+  fields: z.record(z.string(), fieldType).nullable(),
+  isClosed: z.boolean().optional(),
+  uniqueKeys: z.array(z.object({ keys: z.array(z.string()), ignoresCase: z.boolean() })).optional(),
+});
 
 /** The definition of a collection as that of a map; undefined if it has none, or the server does not tell it. */
 export async function definitionOf(
@@ -30,5 +34,5 @@ export async function definitionOf(
   if (data === undefined && response.status !== 401) {
     warn(`${response.url} does not tell the fields (status ${response.status}): the collection counts as undefined`);
   }
-  return data?.fields == null ? undefined : { kind: 'map', fields: data.fields, isClosed: data.isClosed };
+  return data?.fields == null ? undefined : { ...data, kind: 'map', fields: data.fields };
 }

@@ -16,6 +16,8 @@ export interface Field {
   readonly reserves?: boolean | undefined;
   /** Of a collection: whether an import must reject the documents that have undefined fields. */
   readonly isClosed?: boolean | undefined;
+  /** Of a collection: the keys of its unique fields and combinations. */
+  readonly uniqueKeys?: readonly { readonly keys: readonly string[]; readonly ignoresCase: boolean }[] | undefined;
   readonly values?: readonly string[] | undefined;
   readonly of?: Field | undefined;
   readonly fields?: Readonly<Record<string, Field>> | undefined;

@@ -1,5 +1,6 @@
 /** How a file spells its values, and what an import says if the file leaves that open. */
 import { printable } from '../../common/printable.ts';
+import type { Field } from './fields.ts';
 
 export const decimalMarks = ['point', 'comma'] as const;
 export type DecimalMark = (typeof decimalMarks)[number];
@@ -11,16 +12,26 @@ export const epochUnits = ['seconds', 'milliseconds'] as const;
 
 export const percentReadings = ['fraction', 'number'] as const;
 
+export const clockChangeReadings = ['earlier', 'later'] as const;
+
 /** A member that a flag sets is named after it. */
 export interface Notation {
   readonly decimal?: DecimalMark | undefined;
   readonly dates?: DateOrder | undefined;
+  /** The first of the hundred years for which two digits stand. */
+  readonly firstYear?: number | undefined;
   /** For times that name no zone: `Europe/Berlin`, `+02:00`. */
   readonly timeZone?: string | undefined;
+  /** Which instant a time means that the clocks of its zone skip or repeat. */
+  readonly clockChange?: (typeof clockChangeReadings)[number] | undefined;
   /** What a number counts since 1970, where an instant is expected. */
   readonly epoch?: (typeof epochUnits)[number] | undefined;
   /** Whether `9%` is 0.09 or 9. */
   readonly percent?: (typeof percentReadings)[number] | undefined;
+  /** The signs that amounts may have. Without them, a field takes only the currency of its first amount. */
+  readonly currencies?: readonly string[] | undefined;
+  /** The reader fills it with the currency of each field's first amount. */
+  readonly firstCurrencies?: Map<Field, string> | undefined;
   /** More cells that stand for a missing value, like `n/a`. */
   readonly null?: readonly string[] | undefined;
   /** What stands between the items of a list in one cell. */

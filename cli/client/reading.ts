@@ -14,9 +14,15 @@ export interface Item {
 
 export const fileFormats = ['json', 'csv', 'dynamodb'] as const;
 export const emptyReadings = ['text', 'skip'] as const;
+export const mergedReadings = ['first', 'each'] as const;
+
+export interface Renaming {
+  readonly from: string;
+  readonly to: string;
+}
 
 /** What the flags of `tideline import` say about a file. What they leave open is taken from the file. */
-export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
+export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers' | 'firstCurrencies'> {
   readonly format?: (typeof fileFormats)[number] | undefined;
   /** The attributes of DynamoDB items in which Amplify has stored `sub::username`. */
   readonly owners?: readonly string[] | undefined;
@@ -30,6 +36,10 @@ export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly header?: number | undefined;
   /** The names of the columns, for a file that has none. An empty name leaves its column out. */
   readonly columns?: readonly string[] | undefined;
+  /** New names for some columns. */
+  readonly rename?: readonly Renaming[] | undefined;
+  /** Whether a row with too few cells lacks only its last ones. */
+  readonly shortRows?: boolean | undefined;
   /** The columns without a definition that hold text, whatever their cells look like. */
   readonly text?: readonly string[] | undefined;
   /** The columns without a definition that hold numbers or booleans, although their cells may be text. */
@@ -40,6 +50,12 @@ export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly empty?: (typeof emptyReadings)[number] | undefined;
   /** The name of a workbook's sheet. */
   readonly sheet?: string | undefined;
+  /** Which rows get the value of a workbook's cell that is merged across rows. */
+  readonly merged?: (typeof mergedReadings)[number] | undefined;
+  /** The fields by which an item finds its stored document. */
+  readonly match?: readonly string[] | undefined;
+  /** Whether items with the same id are written into one document. Otherwise only the first is written. */
+  readonly mergeRepeats?: boolean | undefined;
   /** The number of the last item to give. */
   readonly to?: number | undefined;
   readonly escapes?: 'quotes' | 'backslash' | 'none' | undefined;
@@ -51,6 +67,22 @@ export const characterOf = (text: string): string =>
 
 export const listPathOf = (text: string): Path => (text === '.' ? [] : parseKeypath(text, '--list'));
 
+/** @param text such as `E-Mail=email,Who=name` @returns undefined if a name is missing */
+export function renamingsOf(text: string): readonly Renaming[] | undefined {
+  const renamings = text.split(',').map((pair) => {
+    const [, from = '', to = ''] = /^(.*)=(.*)$/s.exec(pair) ?? [];
+    return { from: from.trim(), to: to.trim() };
+  });
+  return renamings.every(({ from, to }) => from !== '' && to !== '') ? renamings : undefined;
+}
+
+/** A document has one of these values under this key. */
+export interface KeyValues {
+  readonly key: string;
+  readonly values: readonly unknown[];
+  readonly ignoresCase: boolean;
+}
+
 /** What the collection of an import holds already. Null and the empty text count as no value. */
 export interface StoredValues {
   isEmpty(): Promise<boolean>;
@@ -58,6 +90,8 @@ export interface StoredValues {
   sampleAt(path: Path): Promise<readonly unknown[]>;
   /** One of these documents that has a value in the field; any of them if the server refuses to tell. */
   idWithValueAt(path: Path, ids: readonly string[]): Promise<string | undefined>;
+  /** The documents that meet all conditions, with only their `_id` and these keys. @throws {RefusedError} */
+  documentsWith(conditions: readonly KeyValues[]): Promise<readonly Document[]>;
 }
 
 export interface Reading extends FileOptions, Notation {

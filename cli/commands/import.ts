@@ -23,6 +23,8 @@ export const command = new Command('import')
   .argument('<collection>')
   .argument('<file>', 'JSON, JSON Lines, CSV, TSV or .xlsx, optionally gzipped; - reads standard input')
   .option('--id <field>', "the field whose value becomes the document's _id")
+  .option('--match <fields>', 'updates the stored document that has the same values in these fields', names)
+  .option('--merge-repeats', 'writes rows with the same id into one document, instead of rejecting the later ones')
   .addOption(urlOption())
   .option(
     '--batch <documents>',

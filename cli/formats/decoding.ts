@@ -50,29 +50,47 @@ async function* decoded(chunks: AsyncIterable<Uint8Array>, encoding: string): As
 
 const countIn = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
 
-function aroundFirstAccent(text: string): string | undefined {
-  const at = text.search(/[^\0-\x7f]/);
+function around(pattern: RegExp, text: string): string | undefined {
+  const at = text.search(pattern);
   return at === -1 ? undefined : text.slice(Math.max(0, at - 10), at + 10);
 }
+
+/**
+ * What the letters of other code pages become in Windows-1252: control characters, letters that western languages
+ * hardly use, and signs within words. Polish `ł` is `³`, Turkish `ğ` is `ð`, and Hungarian `ő` is `õ`.
+ */
+const foreign =
+  /[\x80-\x9fðþýšžÐÞÝŠŽŸƒˆ˜]|õ[^e]|\p{L}[^\0-\x7f\p{L}’‘´“”–—…·®™\xa0\xad]\p{L}|[³¹£¥¯¼¾]\p{L}|\p{L}{3}[³¹]/u;
+/** The longest match of `foreign`, which may span chunks. */
+const foreignCharacters = 4;
 
 /**
  * Excel saves CSV in Windows-1252 in western countries, and marks it in no way. A file with much valid UTF-8 is
  * damaged, and one with whole words of other bytes has another alphabet: these stay UTF-8, and fail to decode.
  * Why not a library: chardet guesses by the frequency of letters, and so reads a table with few accents as ISO 8859-2,
  * even if it is valid UTF-8.
+ * @throws {Error} the file seems to have another code page
  */
 export async function guessEncoding(chunks: AsyncIterable<Uint8Array>, { warn }: Notation): Promise<string> {
   const western = new TextDecoder('windows-1252');
   let [valid, invalid] = [0, 0];
   let example: string | undefined;
+  let misfit: string | undefined;
+  let recent = '';
   for await (const { bytes, text, isValid } of decoded(chunks, 'utf-8')) {
     valid += countIn(text, /[^\0-\x7f\ufffd]/g);
-    example ??= aroundFirstAccent(western.decode(bytes));
+    recent = `${recent.slice(-foreignCharacters)}${western.decode(bytes)}`;
+    example ??= around(/[^\0-\x7f]/, recent);
+    if (invalid > 0 || !isValid) misfit ??= around(foreign, recent);
     if (isValid) continue;
     if (/\ufffd{4}/.test(text)) return 'utf-8';
     invalid += countIn(text, /\ufffd/g);
   }
   if (example === undefined || valid * 10 >= invalid) return 'utf-8';
+  if (misfit !== undefined) {
+    const remedy = 'name its encoding with --encoding, such as windows-1250, or windows-1252 if that text is right';
+    throw new Error(`the file is not UTF-8, and in Windows-1252 it would have ${shown(misfit)}: ${remedy}`);
+  }
   warn?.(
     'encoding',
     `the file is not UTF-8, and is read as Windows-1252: if ${shown(example)} is wrong, give --encoding`,

@@ -12,22 +12,23 @@ const clock =
   /(?:T|,?\s+(?:at\s)?)(\d\d?):(\d\d)(:\d\d(?:[.,]\d+)?)?\s?(?:([ap])\.?m\.?)?\s?(?:\(?(?:(?:GMT|UTC)?([+-]\d\d?(?::?\d\d)?)|(Z|UTC|GMT))\)?)?(?:(?<=[+-]\d{4}) \([a-z ]+ time\))?$/i;
 const weekday = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,?\s/i;
 const months = 'january february march april may june july august september october november december'.split(' ');
-/** Spreadsheets on Windows take 49 for 2049, and 50 for 1950. */
-const firstShortYear = 50;
+/** Only tells whether a text can be a date. No value is stored by it. */
+export const trialFirstYear = 1950;
 
 const isDate = (text: string): boolean => dayFrom(text) === text;
 
 const twoDigits = (number: number | string): string => String(number).padStart(2, '0');
 
-function dayOf(year: string, month: string, day: string): string | undefined {
-  const century = year.length === 2 ? (Number(year) < firstShortYear ? '20' : '19') : '';
-  const date = `${century}${year}-${twoDigits(month)}-${twoDigits(day)}`;
-  return isDate(date) ? date : undefined;
-}
+const fullYear = (year: string, firstYear: number): string =>
+  /^\d\d$/.test(year) ? String(firstYear + ((Number(year) + 100 - (firstYear % 100)) % 100)) : year;
 
 const inEveryOrder = (text: string | undefined): TimeReadings => ({ dmy: text, mdy: text, ymd: text });
 
-function dayReadings(text: string): TimeReadings {
+function dayReadings(text: string, firstYear: number): TimeReadings {
+  const dayOf = (year: string, month: string, day: string) => {
+    const date = `${fullYear(year, firstYear)}-${twoDigits(month)}-${twoDigits(day)}`;
+    return isDate(date) ? date : undefined;
+  };
   const parts = /^(\d{4})(\d\d)(\d\d)$/.exec(text)?.slice(1) ?? text.replace(weekday, '').split(/[-/.,\s]+/);
   const [a = '', b = '', c = ''] = parts.map((part) => part.replace(/(?<=\d)(?:st|nd|rd|th)$/, ''));
   if (parts.length !== 3) return {};
@@ -40,11 +41,11 @@ function dayReadings(text: string): TimeReadings {
   return { dmy: dayOf(c, b, a), mdy: dayOf(c, a, b), ymd: dayOf(a, b, c) };
 }
 
-export function timeReadings(text: string): TimeReadings {
+export function timeReadings(text: string, firstYear = trialFirstYear): TimeReadings {
   if (text.length > longestText) return {};
   if (isDate(text) || lacksZone(text) || instantFrom(text) !== undefined) return inEveryOrder(text);
   const time = clock.exec(text);
-  const days = dayReadings(text.slice(0, time?.index));
+  const days = dayReadings(text.slice(0, time?.index), firstYear);
   if (time === null) return days;
   const [, hour = '', minute, seconds = '', half, offset = '', utc] = time;
   if (half !== undefined && Number(hour) > 12) return {};
@@ -54,8 +55,8 @@ export function timeReadings(text: string): TimeReadings {
   return { dmy: at(days.dmy), mdy: at(days.mdy), ymd: at(days.ymd) };
 }
 
-function isoIn(text: string, { dates, warn }: Notation): string | Doubt | undefined {
-  const readings = timeReadings(text);
+function isoIn(text: string, { dates, firstYear }: Notation): string | Doubt | undefined {
+  const readings = timeReadings(text, firstYear);
   const { dmy, mdy } = readings;
   // No country writes the month first with dots.
   if (dates === undefined && dmy !== undefined && mdy !== undefined && dmy !== mdy && !/^\d+\./.test(text)) {
@@ -63,13 +64,11 @@ function isoIn(text: string, { dates, warn }: Notation): string | Doubt | undefi
     return new Doubt('--dates', `${shown(text)} may be ${choices}: say which`);
   }
   const iso = dates === undefined ? (dmy ?? mdy) : readings[dates];
-  if (iso !== undefined && !text.includes(iso.slice(0, 4))) {
-    warn?.(
-      'years',
-      `${shown(text)} is read as ${iso.slice(0, 10)}: years of two digits count from 19${firstShortYear}`,
-    );
-  }
-  return iso;
+  if (iso === undefined || firstYear !== undefined || text.includes(iso.slice(0, 4))) return iso;
+  const mayBeginWithYear = readings.ymd !== undefined && readings.ymd !== iso;
+  const order = mayBeginWithYear ? ', and give --dates ymd if the year comes first' : '';
+  const problem = `${shown(text)} may be in 19${iso.slice(2, 4)} or 20${iso.slice(2, 4)}`;
+  return new Doubt('--first-year', `${problem}: name the earliest possible year, as with --first-year 1950${order}`);
 }
 
 /** AppSync's `AWSDate` and XML's dates may name a zone. The day is the same in each. */
@@ -108,7 +107,7 @@ export function instantIn(text: string, notation: Notation): string | Doubt | un
   if (typeof iso !== 'string') return iso;
   const local = isDate(iso) ? `${iso}T00:00` : iso;
   if (!lacksZone(local)) return instantFrom(local);
-  const { timeZone, warn } = notation;
+  const { timeZone, clockChange } = notation;
   if (timeZone === undefined) {
     return new Doubt(
       '--time-zone',
@@ -116,17 +115,33 @@ export function instantIn(text: string, notation: Notation): string | Doubt | un
     );
   }
   if (isOffset(timeZone)) return instantFrom(`${local}${timeZone}`);
-  // The console runs this too, and Safari has Temporal only from 27.3 on.
+  const { earlier, later, usual } = instantsAt(local, timeZone);
+  // A day has one beginning, also if the clocks change at midnight.
+  if (earlier === later || isDate(iso)) return usual;
+  if (clockChange !== undefined) return clockChange === 'earlier' ? earlier : later;
+  const choices = `${earlier} (--clock-change earlier) or ${later} (--clock-change later)`;
+  return new Doubt(
+    '--clock-change',
+    `the clocks of ${timeZone} skip or repeat ${shown(text)}, so it may be ${choices}: say which`,
+  );
+}
+
+/**
+ * The instants that a time on the clocks of a zone may mean. `usual` has the offset from before a change.
+ * The console runs this too, and Safari has Temporal only from 27.3 on.
+ */
+function instantsAt(local: string, timeZone: string): Readonly<Record<'earlier' | 'later' | 'usual', string>> {
   const onClock = Date.parse(instantFrom(`${local}Z`) ?? '');
   const zone = timeZoneNamed(timeZone);
   invariant(zone !== undefined, 'the time zone of a notation has been checked');
-  const [before, after] = [zone.offsetAt(onClock - dayMilliseconds), zone.offsetAt(onClock + dayMilliseconds)];
-  const fitting =
-    before === after ? [before] : [before, after].filter((offset) => zone.offsetAt(onClock - offset) === offset);
-  const read = new Date(onClock - (fitting[0] ?? before)).toISOString();
-  if (fitting.length !== 1)
-    warn?.('clocks', `the clocks of ${timeZone} skip or repeat ${shown(text)}: it is read as ${read}`);
-  return read;
+  const before = zone.offsetAt(onClock - dayMilliseconds);
+  const after = zone.offsetAt(onClock + dayMilliseconds);
+  const fitting = before === after ? [before] : [before, after].filter((one) => zone.offsetAt(onClock - one) === one);
+  const offsets = fitting.length === 0 ? [before, after] : fitting;
+  const at = (offset: number) => new Date(onClock - offset).toISOString();
+  const earlier = at(Math.max(...offsets));
+  if (offsets.length === 1) return { earlier, later: earlier, usual: earlier };
+  return { earlier, later: at(Math.min(...offsets)), usual: at(before) };
 }
 
 const isOffset = (zone: string): boolean => /^(?:Z|UTC|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i.test(zone);

@@ -1,8 +1,7 @@
 /** Turns the items of a file into the documents of requests. */
 import { commandLimits } from '../../common/limits/commands.ts';
 import { digitsOf } from '../client/exact-json.ts';
-import { shown } from '../client/notation.ts';
-import type { Document, DocumentFile, Item } from '../client/reading.ts';
+import type { Document, DocumentFile, FileOptions, Item } from '../client/reading.ts';
 import { utf8Length } from '../formats/bytes.ts';
 
 /** A document as it is sent. */
@@ -36,9 +35,9 @@ export interface Place {
 /** The items of one request. They count in the progress only once it is their turn. */
 export interface Batch {
   readonly documents: Outgoing[];
-  /** Items that are no documents, or have no id. */
+  /** Items that are no documents, or whose id is missing or repeated. */
   readonly unsent: Rejection[];
-  /** The number of documents with the `_id` of an earlier one. */
+  /** The number of documents that are merged into an earlier one. */
   repeated: number;
   /** Undefined for the last batch. */
   readonly next: Place | undefined;
@@ -46,20 +45,51 @@ export interface Batch {
   readonly share: number;
 }
 
-export interface BatcherOptions extends Pick<DocumentFile, 'unit'> {
-  readonly batchDocuments: number;
-  readonly warn: (topic: string, message: string) => void;
+type RepeatOptions = Pick<DocumentFile, 'unit'> & Pick<FileOptions, 'match'>;
+
+/** Notices ids that come again. The later document would replace values of the earlier one. */
+export class Repeats {
+  readonly #options: RepeatOptions;
+  readonly #numbersById = new Map<string, number>();
+  /** In a sorted file of any size, a repeated id follows its first use. */
+  #last: Outgoing | undefined;
+
+  constructor(options: RepeatOptions) {
+    this.#options = options;
+  }
+
+  /** @returns undefined if the id is new */
+  see(one: Outgoing): Rejection | undefined {
+    const { number } = one;
+    const id = ownIdOf(one);
+    if (id === undefined) return undefined;
+    const earlier = this.#last?.id === id ? this.#last.number : this.#numbersById.get(id);
+    if (earlier === undefined) {
+      this.#last = one;
+      if (this.#numbersById.size < commandLimits.importIdsKept) this.#numbersById.set(id, number);
+      return undefined;
+    }
+    const { unit, match = ['_id'] } = this.#options;
+    const problem = `it has the same ${match.join(' and ')} as ${unit} ${earlier}`;
+    const message = `${problem}: correct one, or give --merge-repeats to write both into one document`;
+    return { number, id, code: 'NOT_SENT', message };
+  }
 }
 
-/** Fills one batch after the other, and notices ids that come again. */
+export interface BatcherOptions extends RepeatOptions, Pick<FileOptions, 'mergeRepeats'> {
+  readonly batchDocuments: number;
+}
+
+/** Fills one batch after the other. */
 export class Batcher {
   readonly #work: BatcherOptions;
-  readonly #numbersById = new Map<string, number>();
+  readonly #repeats: Repeats;
   #batch: Omit<Batch, 'next' | 'share'> = { documents: [], unsent: [], repeated: 0 };
   #bytes = 0;
 
   constructor(work: BatcherOptions) {
     this.#work = work;
+    this.#repeats = new Repeats(work);
   }
 
   isFullBefore(one: Outgoing | Rejection): boolean {
@@ -73,17 +103,14 @@ export class Batcher {
       this.#batch.unsent.push(one);
       return;
     }
+    const repeat = this.#repeats.see(one);
+    if (repeat !== undefined && !this.#work.mergeRepeats) {
+      this.#batch.unsent.push(repeat);
+      return;
+    }
+    if (repeat !== undefined) this.#batch.repeated += 1;
     this.#batch.documents.push(one);
     this.#bytes += utf8Length(one.json);
-    const id = ownIdOf(one);
-    if (id === undefined) return;
-    const earlier = this.#numbersById.get(id);
-    if (earlier !== undefined) {
-      const { unit, warn } = this.#work;
-      this.#batch.repeated += 1;
-      const problem = `${unit} ${one.number} has the _id ${shown(id)} of ${unit} ${earlier}`;
-      warn('repeated', `${problem}: they become one document with the fields of both`);
-    } else if (this.#numbersById.size < commandLimits.importIdsKept) this.#numbersById.set(id, one.number);
   }
 
   take(next: Place | undefined, share: number): Batch {

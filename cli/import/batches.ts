@@ -14,6 +14,7 @@ import { AttachmentIds } from './upgrades/attachment-ids.ts';
 
 export interface Batching extends DocumentFile, BatcherOptions {
   readonly server: Server;
+  readonly warn: (topic: string, message: string) => void;
   /** The memory of the sort; undefined keeps the order of the file. */
   readonly sortBytes: number | undefined;
   readonly fromId?: string | undefined;

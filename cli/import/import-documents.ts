@@ -155,9 +155,12 @@ const indexIn = ({ argument = '' }: RefusedError): number =>
 /** An upsert fails with `TYPE_MISMATCH` only if it gives a counter another value. */
 const movedCounter = 'is a counter with another value: give --keep-counters to write the other fields';
 
+const withRemedy = (code: string, message: string): string =>
+  code === 'NOT_UNIQUE' ? `${message}, or name the unique fields with --match to update that document` : message;
+
 /** Without the place in the batch, which means nothing to people: the message is preceded by the line number. */
 const problemOf = ({ code, argument, message }: RefusedError): string =>
-  (code === 'TYPE_MISMATCH' ? `${argument}: ${movedCounter}` : message)
+  withRemedy(code, code === 'TYPE_MISMATCH' ? `${argument}: ${movedCounter}` : message)
     .replace(/\bdocuments\.\d+\./, '')
     .replace(/\bdocuments\.\d+: /, '')
     .replace(/\bdocuments\.\d+\b/, 'the document');

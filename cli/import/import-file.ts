@@ -71,12 +71,10 @@ export async function importFile(work: FileImport): Promise<number> {
     const onRejected = (rejection: Rejection) => rejections.add(rejection);
     const onProgress = (share: number) =>
       report.update(source.bytesRead() * (file.shareGiven?.() ?? 1) * share, progress.imported);
-    // A pipe may have no end.
-    const isSorted = work.keepOrder !== true && (source.bytes ?? 0) >= commandLimits.importSortedBytes;
     const keptCounters = work.keepCounters ? definition : undefined;
     if (work.keepCounters && !definition)
       throw new Error(`--keep-counters: ${collection} has no definition of counters`);
-    const sortBytes = isSorted ? commandLimits.importRunBytes : undefined;
+    const sortBytes = sortBytesFor(work, source.bytes);
     const batches = batchesOf({ ...work, ...file, sortBytes, server, warn, onProgress });
     const whenSent = () => sleep(1);
     await importDocuments({ ...work, server, batches, keptCounters, whenSent, onRejected, onProgress }, progress);
@@ -89,6 +87,13 @@ export async function importFile(work: FileImport): Promise<number> {
     if (!stopped.aborted && !isOfServer && progress.next === start) progress.next = undefined;
   }
   return conclude(work, read, progress, performance.now() - started, failure);
+}
+
+/** Undefined if the import keeps the order of the file. @param bytes undefined for a pipe, which may have no end */
+function sortBytesFor({ keepOrder, match }: FileImport, bytes = 0): number | undefined {
+  // The new ids of unmatched rows differ in each run, so an import with `--match` could not resume by `--from-id`.
+  if (keepOrder || match !== undefined) return undefined;
+  return bytes >= commandLimits.importSortedBytes ? commandLimits.importRunBytes : undefined;
 }
 
 function conclude(

@@ -16,6 +16,7 @@ import { refuseSql } from '../formats/sql-dumps.ts';
 import type { Sheet } from '../formats/workbook/sheet.ts';
 import { workbookTable } from '../formats/workbook/workbook-table.ts';
 import { withIdsAsNumbers } from './ids-as-numbers.ts';
+import { withMatchedIds } from './matched-ids.ts';
 import { withUndefinedFieldsChecked } from './undefined-fields.ts';
 
 export interface Content {
@@ -29,11 +30,12 @@ export interface Content {
 }
 
 /** @throws {Error} the file is of no known format, or it is a table that leaves open how to read it */
-export async function readDocuments(source: Content, reading: Reading): Promise<DocumentFile> {
+export async function readDocuments(source: Content, given: Reading): Promise<DocumentFile> {
+  const reading: Reading = { ...given, firstCurrencies: new Map() };
   const file = await opened(source, reading);
   if (file === undefined) return { unit: 'line', idField: undefined, items: (async function* () {})() };
   const documents = 'items' in file ? file : await tableDocuments(file, reading);
-  return withIdsAsNumbers(withUndefinedFieldsChecked(documents, reading), reading);
+  return withMatchedIds(withIdsAsNumbers(withUndefinedFieldsChecked(documents, reading), reading), reading);
 }
 
 /** The keys of a table's header, or of the first documents. No open question about a cell gets in the way. */
@@ -85,6 +87,7 @@ function tellsFormat(head: Uint8Array, reading: Reading): boolean {
 }
 
 function jsonFile(texts: AsyncIterable<string>, start: string, reading: Reading): DocumentFile {
+  if (reading.rename !== undefined) throw new Error('--rename is for the columns of a table, and the file is JSON');
   const { layout, list } = jsonLayoutOf(start, reading);
   return {
     unit: layout === 'sequence' ? 'line' : 'element',

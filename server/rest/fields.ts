@@ -5,6 +5,7 @@ import type { ApiOptions, CollectionDefinition, FieldDefinition } from '../../de
 import type { Rule } from '../../definitions/rules.ts';
 import { shownFields } from '../../definitions/shown.ts';
 import { isClosed } from '../../definitions/strict.ts';
+import { ignoresCase, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 
 const formatOf = (field: FieldDefinition) => (field.kind === 'string' && field.format ? { format: field.format } : {});
 
@@ -14,6 +15,14 @@ function reservesOf(field: FieldDefinition) {
 }
 
 const detailsOf = (field: FieldDefinition) => ({ ...formatOf(field), ...reservesOf(field) });
+
+/** The unique keys by which an import can match its rows: those of top-level fields that a writer chooses. */
+function uniqueKeysIn(definition: CollectionDefinition) {
+  const uniqueKeys = uniqueKeysOf(definition)
+    .filter(({ fields, isSequence }) => !isSequence && fields.every(({ path }) => path.length === 1))
+    .map(({ fields }) => ({ keys: fields.flatMap(({ path }) => path), ignoresCase: fields.some(ignoresCase) }));
+  return uniqueKeys.length === 0 ? {} : { uniqueKeys };
+}
 
 /**
  * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets
@@ -32,6 +41,7 @@ export function fieldsAnswer(
   if (access.seesSchema)
     return {
       fields: shownFields(definition.fields, [], detailsOf),
+      ...uniqueKeysIn(definition),
       ...(isClosed(definition, api) && { isClosed: true }),
     };
   const applies = ({ grantee }: Pick<Rule, 'grantee'>) => isGranted(grantee, { isSignedIn: true, roles });

@@ -104,8 +104,13 @@ it.each<[Field | string | undefined, string[], unknown[], Options?]>([
   ['decimal', ['1.234', '1.5'], ['1234', 'a: "1.5" is no value of the kind decimal'], { decimal: 'comma' }],
   ['int', ['1.234', '7', 'N/A', '\\N', '', '４-'], [1234, 7, null, null, undefined, -4]],
   ['int64', ['9007199254740993', '1.23457E+18'], ['9007199254740993', expect.stringContaining('has cut its digits')]],
-  ['decimal', [' $-   ', ' -   € ', '-'], ['0', '0', expect.stringContaining('is no value')]],
-  ['reference', ['7.0', '', '12.0'], ['7', undefined, '12']],
+  [
+    'decimal',
+    [' $-   ', ' -   € ', '-'],
+    ['0', '0', expect.stringContaining('is no value')],
+    { currencies: ['$', '€'] },
+  ],
+  ['reference', ['7.0', '', '12.0'], ['7', undefined, '12'], { values: ['a'] }],
   ['reference', ['7.0', '7.1'], ['7.0', '7.1']],
   [
     'dateTime',
@@ -120,13 +125,14 @@ it.each<[Field | string | undefined, string[], unknown[], Options?]>([
   ],
   [{ kind: 'enumeration', values: ['IN_PROGRESS', 'NA'] }, ['In progress', 'NA'], ['IN_PROGRESS', 'NA']],
   ['date', ['1/2/2024', '13/2/2024'], ['2024-02-01', '2024-02-13']],
-  ['date', ['1/2/2024', '2/13/24 0:00'], ['2024-01-02', '2024-02-13']],
+  ['date', ['1/2/2024', '2/13/24 0:00'], ['2024-01-02', '2024-02-13'], { firstYear: 1950 }],
   [
     'date',
     ['01.02.2024', '2024/2/1', '1-Feb-24', 'Thursday, February 1, 2024', '20240201'],
     Array(5).fill('2024-02-01'),
+    { firstYear: 1950 },
   ],
-  ['date', ['24/02/01'], ['2024-02-01'], { dates: 'ymd' }],
+  ['date', ['24/02/01'], ['2024-02-01'], { dates: 'ymd', firstYear: 1950 }],
   ['date', ['30.02.2024', '45323'], Array(2).fill(expect.stringContaining('is no value of the kind date'))],
   [
     'dateTime',
@@ -137,8 +143,8 @@ it.each<[Field | string | undefined, string[], unknown[], Options?]>([
   [
     'dateTime',
     ['2024-03-31 02:30', '2024-10-27 02:30', '2024-10-27 03:30'],
-    ['2024-03-31T01:30:00.000Z', '2024-10-27T00:30:00.000Z', '2024-10-27T02:30:00.000Z'],
-    { timeZone: 'Europe/Berlin' },
+    ['2024-03-31T01:30:00.000Z', '2024-10-27T01:30:00.000Z', '2024-10-27T02:30:00.000Z'],
+    { timeZone: 'Europe/Berlin', clockChange: 'later' },
   ],
   ['dateTime', ['1.2.2024 10:00:00,5'], ['2024-02-01T04:30:00.500Z'], { timeZone: '+05:30' }],
   [list, ['a', '{a,"b c"}', '{}', '"[""a""]"'], [['a'], ['a', 'b c'], [], ['a']]],
@@ -204,14 +210,10 @@ it("reads MySQL's escapes of real tabs and line breaks, and counts their lines",
   await expect(read(table)).rejects.toThrow(/^line 2: .*--escapes backslash/);
 });
 
-it('warns of several currencies in a column, and of doubtful ids', async () => {
-  const definition = mapOf({ price: 'decimal', shop: 'reference', buyer: 'reference' });
+it('warns of spaces around an id', async () => {
+  const { warnings } = await read('buyer,n\na,1\nb ,2', { definition: mapOf({ buyer: 'reference', n: 'int' }) });
 
-  expect((await read('price,shop,buyer\n$1,7.0,a\n2,7.0,b \n€3,7.0,c', { definition })).warnings).toEqual([
-    'line 3: buyer: the spaces of "b " are part of the id',
-    'line 4: price: it has $ and €, but only the numbers are stored',
-    'shop: ids such as 7.0 are read as 7; write ="7.0" to keep one',
-  ]);
+  expect(warnings).toEqual(['line 3: buyer: the spaces of "b " are part of the id']);
 });
 
 it.each<[string | Buffer, RegExp, Options?]>([

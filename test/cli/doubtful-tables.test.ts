@@ -37,7 +37,6 @@ describe('the decimal mark', () => {
     ['a,b\n"1.234,5","2,5"', { a: 1234.5, b: 2.5 }],
     ['a,b\n"2,5",1.750', { a: 2.5, b: 1750 }, { decimal: 'comma' }],
     ['a,b\n"0,1",2.5', { a: '0,1', b: 2.5 }],
-    ['a;b\n1234.5;1.750', { a: 1234.5, b: 1.75 }],
     ['a\tb\n52,5163\t2,5', { a: 52.5163, b: 2.5 }],
     ['a;b\n2,5;x', { a: 2.5, b: 'x' }],
     ['a;b\n2,5;0.5', { a: 2.5, b: 0.5 }],
@@ -55,16 +54,10 @@ describe('the decimal mark', () => {
     expect(await documentsIn(table, options)).toEqual([document]);
   });
 
-  it.each([
-    ['a\tb\n4,50\t1.750', { a: 4.5, b: 1750 }],
-    ['a,b\n"4,05",1.750', { a: 4.05, b: 1750 }],
-    ['a;b\n1.5;1.750', { a: 1.5, b: 1.75 }],
-  ])('of %j comes from another column, with a warning as the separator does not back it', async (table, document) => {
-    expect(await read(table)).toMatchObject({
-      items: [{ document }],
-      warnings: [matching(/^line 2: b: "1.750" is read with the decimal .*--decimal/)],
-    });
-  });
+  it.each(['a\tb\n4,50\t1.750', 'a,b\n"4,05",1.750', 'a;b\n1.5;1.750', 'a;b\n1234.5;1.750'])(
+    'of %j does not come from another column, as the separator does not back it',
+    (table) => expect(read(table)).rejects.toThrow(/^line 2: b: "1.750" may be .*--decimal/),
+  );
 
   it('of prices between commas holds only for their column', async () => {
     expect(await documentsIn('a,b\n"19,99","3,17"\n"4,50","1,5"')).toEqual([
@@ -92,8 +85,8 @@ describe('a column without a definition', () => {
     expect(await documentsIn([name, ...cells].join('\n'), options)).toEqual(values.map((value) => ({ [name]: value })));
   });
 
-  it('gets a warning if its thousands may be lists', async () => {
-    expect(await warningsOf('sizes,people,kg\n"104,110","12,000",2.5')).toEqual([matching(/^sizes: .*--text/)]);
+  it('stays text, with a warning, if its thousands may be lists', async () => {
+    expect(await warningsOf('sizes,people,kg\n"104,110","12,000",2.5')).toEqual([matching(/^sizes: .*--values sizes/)]);
   });
 
   it('is told with its kind, beside the marks of the defined ones', async () => {
@@ -152,16 +145,17 @@ describe('a damaged table', () => {
     ]);
   });
 
-  it('is told from one that leaves out empty last cells, which gets a warning', async () => {
+  it('is told from one that leaves out empty last cells, which needs a flag', async () => {
     const table = 'a,b,c\nw,1\nx,2,k\ny,3\nz,4';
 
-    expect(await documentsIn(table)).toEqual([
+    expect(await documentsIn(table, { shortRows: true })).toEqual([
       { a: 'w', b: 1 },
       { a: 'x', b: 2, c: 'k' },
       { a: 'y', b: 3 },
       { a: 'z', b: 4 },
     ]);
-    expect(await warningsOf(table)).toEqual([matching(/^line 2 has only 2 of 3 cells, and is one of 3 short rows/)]);
+    const short = matching(/^it has only 2 of 3 cells.*--short-rows/);
+    expect(await documentsIn(table)).toEqual([short, { a: 'x', b: 2, c: 'k' }, short, short]);
   });
 
   it('is noticed if stray quotes join its rows', async () => {
@@ -170,7 +164,9 @@ describe('a damaged table', () => {
 
     await expect(read(table)).rejects.toThrow(message);
     expect(await documentsIn(table, { escapes: 'none' })).toMatchObject([{ b: '"Best' }, { c: 2 }, { b: 'Pipe 3"' }]);
-    expect(await warningsOf(table.replaceAll('\t', ','))).toEqual([matching(message)]);
+    await expect(read(table.replaceAll('\t', ','))).rejects.toThrow(message);
+    expect(await documentsIn('a,b\nx,"Main St\nOslo, Norway"')).toEqual([{ a: 'x', b: 'Main St\nOslo, Norway' }]);
+    expect(await documentsIn('_id,b\nx,"1\n2,3"')).toEqual([{ _id: 'x', b: '1\n2,3' }]);
   });
 
   it('is refused for the size of a row, not for a quote that it lacks', async () => {

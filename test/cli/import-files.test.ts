@@ -202,7 +202,7 @@ it('prints one line for an open question, and a few for a common cause, unless i
     { length: 20 },
     (_, index) => `{"at":"2026-03-01 10:00"}\n{"_id":"\\u001b","price":"x${index}"}`,
   );
-  const { code, said } = await importText('orders', lines.join('\n'));
+  const { code, said } = await importText('orders', lines.join('\n'), { mergeRepeats: true });
   expect(code).toBe(1);
   expect(said.filter((line) => !line.startsWith('warning'))).toEqual([
     expect.stringMatching(/^rejected: line 1: NOT_SENT: at: "2026-03-01 10:00" has no time zone: .*--time-zone/),
@@ -233,10 +233,12 @@ it('prints the kinds and marks that it chose', async () => {
   ]);
 });
 
-it('warns of an _id that comes twice', async () => {
+it('rejects an _id that comes twice', async () => {
   expect(await importText('twice', '{"_id":"a","phone":"1"}\n{"_id":"b"}\n{"_id":"a"}')).toEqual({
-    code: 0,
-    said: ['warning: line 3 has the _id "a" of line 1: they become one document with the fields of both'],
+    code: 1,
+    said: [
+      expect.stringMatching(/^rejected: line 3, _id a: NOT_SENT: it has the same _id as line 1: .*--merge-repeats/),
+    ],
   });
 });
 

@@ -352,6 +352,7 @@ it("The older transformer's @connection and @key work too, and a composite key t
     'seen: date()',
   ])
     expect(app.definitions).toContain(part);
+  expect(app.notes).toContain("import stocks - --match 'sku,place'");
   expect(app.notes).toContain(':3: @searchable of Comment is not translated.');
   expect(app.notes).toContain(':5: Comment.stock: a reference cannot hold the composite key of Stock.');
 });

@@ -64,6 +64,7 @@ it.each([
   const batchesFrom = (items: readonly Item[], sortBytes: number | undefined, { number: from, id: fromId }: Place) =>
     collect(
       batchesOf({
+        mergeRepeats: true,
         items: (async function* () {
           yield* items.filter(({ number }) => number >= from);
         })(),
@@ -115,7 +116,7 @@ it('writes a large file in the order of ids unless it must keep its own, and rep
       .changes.documents.map(({ value }) => value);
 
   const { code, stderr } = await run('all');
-  await run('rest', '--from-id', 'bb');
+  await run('rest', '--from-id', 'bb', '--merge-repeats');
   const work = { path, url: `${server.url}/graphql`, idField: undefined, batchDocuments: 1, from: 1, to: 3 };
   const stopped = new AbortController().signal;
   vi.spyOn(console, 'log').mockImplementation(() => {});
@@ -126,8 +127,8 @@ it('writes a large file in the order of ids unless it must keep its own, and rep
   expect(code).toBe(1);
   expect(stderr).toMatch(/rejected: line 5: NOT_SENT/);
   expect(stderr).toMatch(/rejected: line 2, _id b: BAD_USER_INPUT/);
-  expect(stderr).toMatch(/line 4 has the _id "c" of line 1/);
-  expect(await asWritten('all')).toEqual([{ _id: 'a' }, { _id: 'c', n: 2, m: 1 }]);
+  expect(stderr).toMatch(/rejected: line 4, _id c: .*same _id as line 1/);
+  expect(await asWritten('all')).toEqual([{ _id: 'a' }, { _id: 'c', n: 1, m: 1 }]);
   expect(await asWritten('kept')).toEqual([{ _id: 'c', n: 1, m: 1 }, { _id: 'a' }]);
   expect(await asWritten('rest')).toEqual([{ _id: 'c', n: 2, m: 1 }]);
 });

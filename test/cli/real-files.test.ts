@@ -51,7 +51,7 @@ describe('a column', () => {
     [['2026-03-25 11:00:00', '3/25/2026 11:00 AM'], 'dateTime', [ten, ten], { timeZone: 'Europe/Berlin' }],
     [['Wed, 25 Mar 2026 10:00:00 GMT'], 'dateTime', [ten]],
     [['3/25/2026', '11/2/2026'], 'date', days],
-    [['3/25/26', '11/2/26'], 'date', days],
+    [['3/25/26', '11/2/26'], 'date', days, { firstYear: 1950 }],
     [['25.03.2026', '02.11.2026'], 'date', days],
     [['Mar 25 2026', '2026/11/02'], 'date', days],
     [['2026-03-25 00:00:00', 'NA'], 'date', ['2026-03-25', null]],
@@ -62,7 +62,7 @@ describe('a column', () => {
     [['9%', '1.1 %'], 'float', [0.09, 0.011], { percent: 'fraction' }],
     [['9%', '1.125%'], 'float', [9, 1.125], { percent: 'number' }],
     [['9', '-', '#DIV/0!'], 'int', [9, null, null], { null: ['-', '#DIV/0!'] }],
-    [['6,718', '776'], 'int', [6718, 776]],
+    [['6,718', '776', '1,200'], 'int', [6718, 776, 1200]],
   ])('of %j is a %s', async (cells, kind, values, flags) => {
     expect(await inferred(tableOf(cells), flags)).toMatchObject({ kinds: { a: kind }, documents: rowsOf(values) });
   });
@@ -72,6 +72,7 @@ describe('a column', () => {
     [['1/1/2026', '11/2/2026'], /^a stays text: line 3: .*--dates dmy.*--dates mdy/],
     [['11/2/2026 10:00'], /--dates.*\n.*--time-zone/],
     [['26/03/25'], /--dates ymd/],
+    [['3/25/26'], /^a stays text: line 2: .*--first-year/],
     [['3/25/2026', '25/3/2026'], /line 3: "25\/3\/2026"/],
     [['3/25/2026'], /line 2: "3\/25\/2026".*--dates/, { dates: 'dmy' }],
     [['2026-03-25', '2026-02-30'], /line 3: "2026-02-30" is no date/],
@@ -115,9 +116,9 @@ describe('a column', () => {
 
   it.each([
     'a,b\n"1,125",x\n2,x',
-    'a,b\n"6,718",x\n776,x\n1500,x',
-    'a;b\n6,718;x\n776;x',
-    'a,b\n"6,718","2,5 €"\n776,',
+    'a,b\n"6,710",x\n776,x\n1500,x',
+    'a;b\n6,710;x\n776;x',
+    'a,b\n"6,710","2,5 €"\n776,',
   ])('in %j is not taken for counts', (table) => expect(read(table)).rejects.toThrow('--decimal'));
 });
 

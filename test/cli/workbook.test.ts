@@ -65,7 +65,7 @@ it.each(['1', 'true'])('counts days from 1904 if date1904 is %s', async (value) 
   expect(await documentsIn(file)).toEqual([{ on: '2024-03-25', at: '06:00:00' }]);
 });
 
-it('takes the results of formulas, and warns of errors and of missing results', async () => {
+it('takes the results of formulas, warns of errors, and rejects a row with a missing result', async () => {
   const results = [
     formula('n', '6'),
     formula('str', 'ab'),
@@ -74,13 +74,13 @@ it('takes the results of formulas, and warns of errors and of missing results', 
     formula('n', ''),
   ];
 
-  const { items, warnings } = await read(workbookOf({ A: [[...'abcde'], results] }));
+  const file = workbookOf({ A: [[...'abcde'], results] });
+
+  const { items, warnings } = await read(file, { omit: ['e'] });
 
   expect(items).toEqual([{ number: 2, document: { a: 6, b: 'ab', d: null } }]);
-  expect(warnings).toEqual([
-    'line 2, column 4: errors such as "#DIV/0!" are read as null',
-    expect.stringMatching(/^line 2, column 5: formulas without a saved result/),
-  ]);
+  expect(warnings).toEqual(['line 2, column 4: errors such as "#DIV/0!" are read as null']);
+  expect(await documentsIn(file)).toEqual([expect.stringMatching(/^e: its formula has no saved result.*--omit e/)]);
 });
 
 it('keeps the zeros that a format puts before a code, unless the field holds numbers', async () => {
@@ -122,14 +122,18 @@ it('keeps text that is written as CDATA', async () => {
   expect(await documentsIn(file)).toEqual([{ a: '<c> &amp;', b: 'x y z' }]);
 });
 
-it('warns of cells that are merged across rows', async () => {
+it('asks which rows get the value of cells that are merged across rows', async () => {
   const merged = '<mergeCells><mergeCell ref="C1:D1"/><mergeCell ref="A2:A3"/></mergeCells>';
   const file = workbookOf({ A: [[...'ab'], ['North', 1], [null, 2]] });
 
-  expect(await read(edited(file, (text) => text.replace('</sheetData>', `$&${merged}`)))).toMatchObject({
-    items: [{ document: { a: 'North', b: 1 } }, { document: { b: 2 } }],
-    warnings: [expect.stringMatching(/^only the first row of merged cells such as A2:A3/)],
-  });
+  const withMerges = edited(file, (text) => text.replace('</sheetData>', `$&${merged}`));
+
+  await expect(read(withMerges)).rejects.toThrow(/^line 2: .*A2:A3.*--merged first.*--merged each/);
+  expect(await documentsIn(withMerges, { merged: 'first' })).toEqual([{ a: 'North', b: 1 }, { b: 2 }]);
+  expect(await documentsIn(withMerges, { merged: 'each' })).toEqual([
+    { a: 'North', b: 1 },
+    { a: 'North', b: 2 },
+  ]);
 });
 
 it('tells its progress by the rows that it has given', async () => {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { remedyIfAway } from '../../cli/client/server.ts';
 import { collectionNameOf } from '../../cli/infer/names.ts';
-import { fits } from '../../console/src/transfer/fit.ts';
+import { findingOf, fits } from '../../console/src/transfer/fit.ts';
 import { withControls } from '../../console/src/transfer/flags.ts';
 import { mapOf } from '../cli/read-content.ts';
 
@@ -27,6 +27,17 @@ it.each([
 it('a file with the name of a collection needs half of its columns to be fields', () => {
   expect(fits(new Set(['make', 'price']), cars, true)).toBe(true);
   expect(fits(new Set(['year', 'price', 'weight']), cars, true)).toBe(false);
+});
+
+it.each([
+  ['code,E-Mail', { '--id': 'code' }],
+  ['name,E-Mail', { '--match': 'email' }],
+  ['_id,E-Mail', {}],
+  ['name', {}],
+])('a second import of the columns %s finds its documents by %j', (names, finding) => {
+  const definition = { ...mapOf({ email: 'string' }), uniqueKeys: [{ keys: ['email'], ignoresCase: false }] };
+
+  expect(findingOf(new Set(names.split(',')), [{ _id: 'a', code: 'a' }], definition)).toEqual(finding);
 });
 
 it.each([

@@ -3,14 +3,14 @@
 import { printable } from '../../../common/printable.ts';
 import { JsonProblem } from '../../client/exact-json.ts';
 import type { Field } from '../../client/fields.ts';
-import { type DateOrder, type DecimalMark, Doubt, type Notation, shown } from '../../client/notation.ts';
+import { type DateOrder, type DecimalMark, Doubt, type Notation, quoted, shown } from '../../client/notation.ts';
 import type { FileColumn, Question, Reading } from '../../client/reading.ts';
 import { isPlainNumber, numberReadings, withoutPercent } from '../spelled-numbers.ts';
-import { timeReadings } from '../spelled-times.ts';
+import { timeReadings, trialFirstYear } from '../spelled-times.ts';
 import { isNumeric, isText, isTime, takesEmptyText } from '../spelled-values.ts';
 import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell, valueOfNumber } from './csv-cells.ts';
 import type { Heading } from './csv-header.ts';
-import { type OpenKind, storedKindAt } from './csv-kinds.ts';
+import { nameInFlag, type OpenKind, storedKindAt } from './csv-kinds.ts';
 import { Marks, namesVersions, Versions } from './csv-numbers.ts';
 import type { CellKind } from './csv-rows.ts';
 
@@ -30,11 +30,12 @@ interface Example {
   readonly cell: string;
 }
 
-/** A cell that is a number with this decimal mark, but may be something else. */
+/** A cell that is a number, but may be something else. */
 interface Lookalike {
   readonly cell: string;
   readonly other: 'a list' | 'a version';
-  readonly mark: DecimalMark;
+  /** The flag that makes it a number. */
+  readonly flag: string;
   /** Whether that is likely even in a field that holds numbers, as single sizes and the version 1.9 are numbers. */
   readonly isLikely: boolean;
 }
@@ -71,7 +72,6 @@ export class Column {
   #withComma: Example | undefined;
   /** The first cell that is no number, if numbers came before it. */
   #odd: Example | undefined;
-  #currency: string | undefined;
   #notation: Notation;
 
   constructor(heading: Heading, given: Reading, options: ColumnOptions) {
@@ -82,7 +82,7 @@ export class Column {
     this.#marks = new Marks(options.usualMarks, heading.field !== undefined);
     this.#hasOnlyNumbers = !options.holdsText;
     this.#hasOnlyTruthValues = !options.holdsText;
-    this.#hasOnlyFloatIds = heading.field?.kind === 'reference';
+    this.#hasOnlyFloatIds = heading.field?.kind === 'reference' && !options.holdsText;
   }
 
   /** The definition, or else what all cells so far are. */
@@ -121,28 +121,31 @@ export class Column {
   /** @param cell is not blank @throws {Error} the cell contradicts `--values` */
   see(cell: string, line: number, kind: CellKind | undefined): void {
     const { field, isJson } = this.heading;
-    if (isJson || isNull(cell, field, this.#given)) return;
+    if (isJson || kind === 'uncalculated' || isNull(cell, field, this.#given)) return;
     const text = cell.trim();
     this.#hasOnlyFloatIds &&= /^\d+\.0$/.test(cell);
     if (field?.kind === 'reference' && text !== cell)
       this.#warn('spaces', line, `the spaces of ${shown(cell)} are part of the id`);
-    if (isText(this.field)) return;
+    if (isText(this.field) && !this.#hasOnlyFloatIds) return;
     if (field === undefined) this.#seeUndefined(text, line, kind);
-    else if (isNumeric(field) && kind !== 'number') {
-      this.#seeCurrency(text, line);
-      const digits = this.#given.percent === undefined ? text : withoutPercent(text);
-      const readings = numberReadings(digits);
-      // A fraction in a column of integers is a fault, and shows nothing.
-      const isFault =
-        field.kind.includes('int') && Object.values(readings).every((each) => !Number.isInteger(Number(each)));
-      if (!isFault) this.#marks.see(digits, readings);
-    } else if (isTime(field)) {
-      this.hasOnlyDottedDates &&= /^\d+\./.test(text);
-      const { dmy, mdy } = timeReadings(text);
-      if ((dmy === undefined) !== (mdy === undefined)) this.orders.add(dmy === undefined ? 'mdy' : 'dmy');
-    }
+    else if (isNumeric(field) && kind !== 'number') this.#seeAmount(field, text);
+    else if (isTime(field)) this.#seeTime(text);
     const doubt = this.#doubtIn(cell, this.#notation, kind);
     if (doubt !== undefined && !this.#doubtful.has(doubt.flag)) this.#doubtful.set(doubt.flag, { line, cell });
+  }
+
+  #seeAmount({ kind }: Field, text: string): void {
+    const digits = this.#given.percent === undefined ? text : withoutPercent(text);
+    const readings = numberReadings(digits);
+    // A fraction in a column of integers is a fault, and shows nothing.
+    const isFault = kind.includes('int') && Object.values(readings).every((each) => !Number.isInteger(Number(each)));
+    if (!isFault) this.#marks.see(digits, readings);
+  }
+
+  #seeTime(text: string): void {
+    this.hasOnlyDottedDates &&= /^\d+\./.test(text);
+    const { dmy, mdy } = timeReadings(text);
+    if ((dmy === undefined) !== (mdy === undefined)) this.orders.add(dmy === undefined ? 'mdy' : 'dmy');
   }
 
   #seeUndefined(cell: string, line: number, kind: CellKind | undefined): void {
@@ -161,13 +164,6 @@ export class Column {
       const problem = `${shown(cell)} makes the column text: correct the cell, or take the column out of --values`;
       throw new Error(`line ${line}: ${printable(this.heading.name)}: ${problem}`);
     }
-  }
-
-  #seeCurrency(text: string, line: number): void {
-    const [sign = this.#currency] = /\p{Sc}/u.exec(text) ?? [];
-    this.#currency ??= sign;
-    if (sign !== this.#currency)
-      this.#warn('currencies', line, `it has ${this.#currency} and ${sign}, but only the numbers are stored`);
   }
 
   #warn(topic: string, line: number, problem: string): void {
@@ -201,9 +197,9 @@ export class Column {
     if (stored === undefined && open && this.#options.asksForKind && !this.#isSurelyText(lookalike)) return open;
     if (stored === 'text' || !this.#hasValues) this.#keepText();
     else if (stored === undefined && lookalike !== undefined) {
-      const { cell, other, mark } = lookalike;
+      const { cell, other, flag } = lookalike;
       const problem = `${name}: ${shown(cell)} may be ${other}, so the column stays text`;
-      this.#given.warn?.(`kind of ${name}`, `${problem}: give --decimal ${mark} if it holds numbers`);
+      this.#given.warn?.(`kind of ${name}`, `${problem}: give ${flag} if it holds numbers`);
       this.#keepText();
     } else if (this.#missing !== undefined) {
       const { line, cell } = this.#missing;
@@ -213,17 +209,29 @@ export class Column {
     return undefined;
   }
 
+  #flag(name: '--text' | '--values'): string {
+    return `${name} ${quoted(nameInFlag(this.heading.name))}`;
+  }
+
   #keepText(): void {
     this.#hasOnlyNumbers = false;
     this.#hasOnlyTruthValues = false;
   }
 
   #lookalike(provenMarks: ReadonlySet<DecimalMark>): Lookalike | undefined {
-    if (!this.#hasOnlyNumbers || this.#given.decimal !== undefined) return undefined;
+    if (!this.#hasOnlyNumbers) return undefined;
+    const triples = this.#given.decimal === 'comma' ? undefined : this.#marks.possibleList;
+    if (triples !== undefined) return { cell: triples, other: 'a list', flag: this.#flag('--values'), isLikely: false };
+    if (this.#given.decimal !== undefined) return undefined;
     if (this.#withComma !== undefined && this.#marks.hasWeakComma(provenMarks))
-      return { cell: this.#withComma.cell, other: 'a list', mark: 'comma', isLikely: this.#marks.hasOnlyPairs };
+      return {
+        cell: this.#withComma.cell,
+        other: 'a list',
+        flag: '--decimal comma',
+        isLikely: this.#marks.hasOnlyPairs,
+      };
     const cell = this.#versions.example(this.heading.name);
-    return cell === undefined ? undefined : { cell, other: 'a version', mark: 'point', isLikely: true };
+    return cell === undefined ? undefined : { cell, other: 'a version', flag: '--decimal point', isLikely: true };
   }
 
   /** Undefined if the cells allow only one kind. */
@@ -243,24 +251,13 @@ export class Column {
     const own = this.marks;
     if (own === undefined || (own.hasWeakComma(provenMarks) && !this.#options.holdsValues)) return undefined;
     if (own.shown.size > 0) return only(own.shown);
-    const isPointLikely = this.#options.usualMarks.includes('point') || shownMarks.has('point');
-    if (own.hasPoint && isPointLikely && !shownMarks.has('comma')) return 'point';
-    const example = this.#doubtful.get('--decimal');
-    if (example !== undefined && own.areCounts && !hasComma && provenMarks.size === 0) {
-      const problem = `the comma of ${shown(example.cell)} is read as a mark between thousands`;
-      this.#warn('counts', example.line, `${problem}: give --decimal comma if that is wrong`);
-      return 'point';
-    }
-    return shownMarks.size === 1 ? only(provenMarks) : undefined;
-  }
-
-  /** A wrong mark scales a number by 1,000, so the user hears if only other columns speak for the mark. */
-  #warnIfBorrowed(mark: DecimalMark): void {
-    const example = this.#doubtful.get('--decimal');
+    if (this.#doubtful.has('--decimal') && own.areCounts && !hasComma && provenMarks.size === 0) return 'point';
     const [usual = 'point'] = this.#options.usualMarks;
-    if (example === undefined || mark === usual || this.#marks.shown.size > 0) return;
-    const problem = `${shown(example.cell)} is read with the decimal ${mark} of other columns`;
-    this.#warn('borrowed', example.line, `${problem}: give --decimal ${usual} if that is wrong`);
+    const isPointLikely = own.hasPoint && (this.#options.usualMarks.includes('point') || shownMarks.has('point'));
+    const proven = shownMarks.size === 1 ? only(provenMarks) : undefined;
+    const borrowed = isPointLikely && !shownMarks.has('comma') ? 'point' : proven;
+    // A wrong mark scales a number by 1,000, so other columns decide only on the mark that the separator backs.
+    return borrowed === usual || !this.#doubtful.has('--decimal') ? borrowed : undefined;
   }
 
   /**
@@ -272,16 +269,12 @@ export class Column {
     const dates = this.#given.dates ?? only(this.orders.size > 0 ? this.orders : otherOrders);
     const decimal = this.#given.decimal ?? this.#markBy(file);
     this.#notation = { ...this.#given, decimal, dates };
-    if (decimal !== undefined) this.#warnIfBorrowed(decimal);
-    if (this.field === guessed.number && this.#marks.matter && this.#marks.mayBeLists) {
-      const { name } = this.heading;
-      const problem = 'each cell is read as one number: if its commas separate items, name the column with --text';
-      this.#given.warn?.(`kind of ${name}`, `${name}: ${problem}`);
-    }
     const quiet = { ...this.#notation, warn: undefined };
-    // Behind the order of a date, its zone may be open too.
+    // Behind the order of a date, its century and its zone may be open too.
+    const ordered = { ...quiet, dates: dates ?? 'dmy' };
+    const notations = [quiet, ordered, { ...ordered, firstYear: quiet.firstYear ?? trialFirstYear }];
     return [...this.#doubtful.values()].flatMap(({ line, cell }) =>
-      [quiet, { ...quiet, dates: dates ?? 'dmy' }].flatMap((notation) => {
+      notations.flatMap((notation) => {
         const doubt = this.#doubtIn(cell, notation);
         return doubt === undefined ? [] : [{ line, column: this.heading, doubt }];
       }),
@@ -297,18 +290,27 @@ export class Column {
   /** @returns a Doubt if the cell has several meanings; undefined if it has none @throws {JsonProblem} */
   read(cell: string, kind: CellKind | undefined, notation = this.#notation): unknown {
     const { field, isJson } = this.heading;
+    if (kind === 'uncalculated') return this.#uncalculated();
     if (isNull(cell, isJson ? field : this.field, notation)) return null;
     if (kind === 'number') return valueOfNumber(this.field, cell, notation);
-    if (this.#hasOnlyFloatIds && !isJson) {
-      const id = cell.slice(0, -'.0'.length);
-      notation.warn?.(
-        'ids',
-        `${this.heading.name}: ids such as ${cell} are read as ${id}; write ="${cell}" to keep one`,
-      );
-      return id;
-    }
+    if (this.#hasOnlyFloatIds && !isJson) return this.#floatId(cell);
     if (kind === 'text' && !isJson && isText(this.field)) return cell;
     return isJson ? jsonOfCell(field, cell, notation) : valueOfCell(this.field, cell, notation);
+  }
+
+  #floatId(cell: string): string | Doubt {
+    const id = cell.slice(0, -'.0'.length);
+    if (this.#options.holdsValues) return id;
+    const choices = `the id ${id} (${this.#flag('--values')}) or ${cell} (${this.#flag('--text')})`;
+    return new Doubt('--values', `${shown(cell)} may be ${choices}: say which`);
+  }
+
+  /** @returns a placeholder if the column is left out @throws {JsonProblem} */
+  #uncalculated(): null {
+    const [key = ''] = this.heading.path;
+    if (this.#given.omit?.includes(key)) return null;
+    const remedy = `save the file in a spreadsheet first, or give --omit ${quoted(key)}`;
+    throw new JsonProblem(`its formula has no saved result: ${remedy}`);
   }
 
   #doubtIn(cell: string, notation: Notation, kind?: CellKind): Doubt | undefined {

@@ -1,8 +1,9 @@
 /** Notices rows that a line break has split, that are cut off, or that stray quotes have joined. */
+import type { FileOptions } from '../../client/reading.ts';
 import type { Layout } from './csv-layout.ts';
 import type { Row } from './csv-rows.ts';
 
-export const isShort = ({ line, cells, width }: Row, { header }: Layout): boolean =>
+const isShort = ({ line, cells, width }: Row, { header }: Layout): boolean =>
   line > header.line && cells.length > 0 && width < header.cells.length;
 
 /** The lines of one cell that lacks its quotes: some paragraphs. */
@@ -47,16 +48,31 @@ function isRagged(layout: Layout): boolean {
   return rows.some(isUnexplained) || rows.every((row) => isShort(row, layout));
 }
 
-export async function* withDamageMarked(rows: AsyncIterable<Row>, layout: Layout): AsyncGenerator<Row> {
-  if (isRagged(layout)) return yield* rows;
-  const parts = new Parts(layout);
-  for await (const row of rows) for (const each of parts.add(row)) yield each;
-  yield* parts.end();
+/** Nothing shows which cell a short row lacks, so its values may stand under the wrong names. */
+function markedIfShort(row: Row, layout: Layout): Row {
+  if (row.damage !== undefined || row.width === 1 || !isShort(row, layout)) return row;
+  const problem = `it has only ${row.width} of ${layout.header.cells.length} cells`;
+  const damage = `${problem}: add the others, or give --short-rows if only its last ones are missing`;
+  return { ...row, damage, flag: '--short-rows' };
+}
+
+export async function* withDamageMarked(
+  rows: AsyncIterable<Row>,
+  layout: Layout,
+  { shortRows }: FileOptions,
+): AsyncGenerator<Row> {
+  const parts = isRagged(layout) ? undefined : new Parts(layout);
+  const marked = (row: Row) => (shortRows ? row : markedIfShort(row, layout));
+  for await (const row of rows) for (const each of parts?.add(row) ?? [row]) yield marked(each);
+  yield* parts?.end().map(marked) ?? [];
 }
 
 /** @returns the last line of a row of several lines, if each would be a whole row without the quotes */
 export function endOfJoinedRows({ line, cells, width }: Row, separator: string, layout: Layout): number | undefined {
   if (!cells.some((cell) => cell.includes(separator) && /[\r\n]/.test(cell))) return undefined;
+  // The commas of sentences may fit by chance, and an export sets its quotes rightly.
+  if (separator === ',' && (cells.some((cell) => cell.includes(', ')) || layout.header.cells[0] === '_id'))
+    return undefined;
   const lines = `${cells.join(separator)}${separator.repeat(width - cells.length)}`.split(/\r\n?|\n/);
   const areWhole = lines.every((text) => text === '' || text.split(separator).length === layout.width);
   return areWhole ? line + lines.length - 1 : undefined;

@@ -33,7 +33,8 @@ export async function tableDocuments(found: Table, reading: Reading): Promise<Do
       'empty text',
       `line ${emptyTextLine}: "" is an empty text: give --empty skip if it is a missing value`,
     );
-  const hasIds = id !== undefined || columns.some((column) => column?.heading.path[0] === '_id');
+  const hasIds =
+    id !== undefined || reading.match !== undefined || columns.some((column) => column?.heading.path[0] === '_id');
   return {
     unit: 'line',
     idField: id?.heading.path[0],
@@ -124,7 +125,7 @@ async function* emptyTextsIn(table: ColumnTable, reading: Reading): NonNullable<
 
 function contentOf(row: Row, table: ColumnTable): Item['content'] {
   const misfit = misfitOf(row, table);
-  if (misfit !== undefined) return { problem: misfit };
+  if (misfit !== undefined) return { problem: misfit, flag: row.flag };
   const document: Record<string, unknown> = Object.create(null);
   for (let index = 0; index < row.width; index += 1) {
     const [column, written = '', kind] = [table.columns[index], row.cells[index], row.kinds?.[index]];
@@ -137,7 +138,7 @@ function contentOf(row: Row, table: ColumnTable): Item['content'] {
       if (value === undefined) return { problem: `${name}: ${shown(cell)} is ${faultOf(column, cell)}` };
       put(document, path, value);
     } catch (error) {
-      if (error instanceof JsonProblem) return { problem: `${name}: ${error.message}` };
+      if (error instanceof JsonProblem) return { problem: `${name}: ${error.message}`, flag: error.flag };
       throw error;
     }
   }

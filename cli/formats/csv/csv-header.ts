@@ -2,6 +2,7 @@
 import { BadUserInputError } from '../../../common/errors.ts';
 import { type Path, parseKeypath } from '../../../replica/values/keypath.ts';
 import { type Field, idDefinition, looseName, memberOf } from '../../client/fields.ts';
+import type { Renaming } from '../../client/reading.ts';
 
 export interface Heading {
   readonly name: string;
@@ -17,6 +18,13 @@ export const jsonEnding = ':json';
 
 export const textOfName = (name: string): string =>
   name.endsWith(jsonEnding) ? name.slice(0, -jsonEnding.length) : name;
+
+/** Whether `--rename` means this column. Commas separate the pairs, so a name goes without its own. */
+export const renames = ({ from }: Renaming, cell: string): boolean =>
+  looseName(from).normalize() === looseName(cell.replaceAll(',', '')).normalize();
+
+export const newNameOf = (cell: string, renamings: readonly Renaming[] = []): string =>
+  renamings.find((renaming) => renames(renaming, cell))?.to ?? cell;
 
 export function headingOf(cell: string, definition: Field | undefined): Heading {
   const name = cell.trim();

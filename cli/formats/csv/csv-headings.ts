@@ -4,7 +4,7 @@ import { formatKeypath } from '../../../replica/values/keypath.ts';
 import { looseName } from '../../client/fields.ts';
 import { listed, shown } from '../../client/notation.ts';
 import type { Reading } from '../../client/reading.ts';
-import { type Heading, headingOf, jsonEnding, textOfName } from './csv-header.ts';
+import { type Heading, headingOf, jsonEnding, newNameOf, renames, textOfName } from './csv-header.ts';
 import { isDate } from './csv-layout.ts';
 import { isBlank, type Row } from './csv-rows.ts';
 
@@ -17,7 +17,7 @@ export function headingsOf(header: Row, reading: Reading): Headings {
   const { definition, columns } = reading;
   if (width > commandLimits.csvColumns)
     throw new Error(`line ${line}: a table may have ${commandLimits.csvColumns} columns`);
-  const names = distinctNames(header, reading);
+  const names = distinctNames(renamed(header, reading), reading);
   const taken = new Set(names);
   const freeName = (name: string): string => (taken.has(name) ? freeName(`${name}_`) : name);
   const written = Array.from({ length: width }, (_, at) => {
@@ -28,6 +28,18 @@ export function headingsOf(header: Row, reading: Reading): Headings {
   const headings = withDotsSettled(written, reading);
   checkApart(headings, line);
   return headings;
+}
+
+/** @throws {Error} `--rename` names no column, or gives two the same name */
+function renamed(header: Row, { rename = [] }: Reading): Row {
+  const cells = header.cells.map((cell) => newNameOf(cell, rename));
+  for (const pair of rename) {
+    if (!header.cells.some((cell) => renames(pair, cell)))
+      throw new Error(`line ${header.line}: --rename names no column: there is no ${shown(pair.from)}`);
+    if (cells.filter((cell) => cell.trim() === pair.to).length > 1)
+      throw new Error(`line ${header.line}: --rename gives two columns the name ${shown(pair.to)}: choose another`);
+  }
+  return { ...header, cells };
 }
 
 const renaming = (line: number): string => `name all with --header ${line} and --columns a,b,c`;

@@ -8,7 +8,7 @@ import { shown } from '../../client/notation.ts';
 import type { Reading } from '../../client/reading.ts';
 import { numberReadings } from '../spelled-numbers.ts';
 import { timeReadings } from '../spelled-times.ts';
-import { headingOf } from './csv-header.ts';
+import { headingOf, newNameOf } from './csv-header.ts';
 import { type Dialect, firstRows, isBlank, isStrictly, type Row, unclosedQuote } from './csv-rows.ts';
 
 export interface Layout {
@@ -122,9 +122,10 @@ function candidateOf(head: string, dialect: Dialect, skipped: number, reading: R
 }
 
 function matchOf(all: readonly Row[], skipped: number, reading: Reading): Match | undefined {
-  const { columns, header: line, definition } = reading;
+  const { columns, header: line, definition, rename } = reading;
   const rows = all.filter(({ cells }) => cells.length > 0);
-  const knownIn = ({ cells }: Row) => cells.filter((cell) => headingOf(cell, definition).field !== undefined).length;
+  const knownIn = ({ cells }: Row) =>
+    cells.filter((cell) => headingOf(newNameOf(cell, rename), definition).field !== undefined).length;
   const named = line === undefined ? undefined : rows.find((row) => row.line === line);
   if (line !== undefined && named === undefined) return undefined;
   const header =
@@ -206,7 +207,7 @@ function checkHeader(match: Match, { definition, warn }: Reading): void {
   const fields = Object.keys(definition?.fields ?? {});
   if (known === 0 && fields.length > 0) {
     throw new Error(
-      `line ${line}: no column is named after a field of the collection (${fields.slice(0, 5).join(', ')}): ${remedy}`,
+      `line ${line}: no column is named after a field of the collection (${fields.slice(0, 5).join(', ')}): map one with --rename, ${remedy}`,
     );
   }
   if (titles > 0)

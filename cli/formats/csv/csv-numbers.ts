@@ -28,7 +28,10 @@ export class Marks {
   /** Whether the value of any cell depends on the mark. */
   matter = false;
   /** Whether all such cells are like `104,110`, which may be thousands or a list. */
-  mayBeLists = true;
+  #mayBeLists = true;
+  #firstMarked: string | undefined;
+  /** Whether a cell is like `1,200`. A format that keeps this zero in a fraction would write 776 as `776,000`. */
+  #hasRoundCount = false;
   /** Of the cells that show a comma: how many there are, are like pairs, and end in a common fraction. */
   readonly #commas = { all: 0, pairs: 0, common: 0 };
   /** Whether cells are like `776`, and whether any is like `1500` or `1 500`, which has no comma between thousands. */
@@ -50,9 +53,11 @@ export class Marks {
       return;
     }
     this.matter = true;
-    this.mayBeLists &&= /^[1-9]\d\d(?:,[1-9]\d\d)+$/.test(text);
+    this.#firstMarked ??= text;
+    this.#mayBeLists &&= /^[1-9]\d\d(?:,[1-9]\d\d)+$/.test(text);
     if (point !== undefined && comma !== undefined) {
       this.hasPoint ||= text.includes('.');
+      this.#hasRoundCount ||= point.endsWith('0');
       return;
     }
     const mark = point === undefined ? 'comma' : 'point';
@@ -65,10 +70,16 @@ export class Marks {
     if (!this.proven.has(mark) && this.#proves(text, mark)) this.proven.add(mark);
   }
 
-  /** Whether the cells are like `"6,718"` and `776`, between commas. */
+  /** A cell like `104,110`, if all cells with a mark are like it. */
+  get possibleList(): string | undefined {
+    return this.#mayBeLists ? this.#firstMarked : undefined;
+  }
+
+  /** Whether the cells are like `"6,710"` and `776`, between commas. */
   get areCounts(): boolean {
     const isPointUsual = this.#usual.includes('point') && !this.#usual.includes('comma');
-    return isPointUsual && this.#hasSmallCount && !this.#hasOtherThousands && !this.hasPoint && this.shown.size === 0;
+    const fitCounts = this.#hasSmallCount && this.#hasRoundCount && !this.#hasOtherThousands;
+    return isPointUsual && fitCounts && !this.hasPoint && this.shown.size === 0;
   }
 
   /** Whether each cell that shows a decimal comma is like the sizes `38,40`. */

@@ -25,9 +25,12 @@ export interface Row {
   readonly isUnended?: boolean;
   /** Why the row is only a part of one. */
   readonly damage?: string;
+  /** The flag that says that the row is whole all the same. */
+  readonly flag?: string;
 }
 
-export type CellKind = 'text' | 'number';
+/** `uncalculated`: a formula without a saved result. */
+export type CellKind = 'text' | 'number' | 'uncalculated';
 
 const optionsOf = (dialect: Dialect): Options => ({
   delimiter: dialect.separator,

@@ -4,7 +4,7 @@ import { listed, shown } from '../../client/notation.ts';
 import type { Question, Reading } from '../../client/reading.ts';
 import { isTotal } from './csv-cells.ts';
 import type { Column } from './csv-column.ts';
-import { endOfJoinedRows, isShort } from './csv-damage.ts';
+import { endOfJoinedRows } from './csv-damage.ts';
 import { type OpenKind, questionOfKinds } from './csv-kinds.ts';
 import { isValue } from './csv-layout.ts';
 import { endsInEscape, isBlank, type Row } from './csv-rows.ts';
@@ -46,9 +46,9 @@ export const emptyTextsOf = ({ cells, kinds = [] }: Row, { columns }: ColumnTabl
 export async function surveyed(table: ColumnTable, reading: Reading): Promise<SurveyedTable> {
   const escapes = new Escapes(table, reading);
   const unnamed = new UnnamedColumns(table);
-  let [fitting, misfits, short] = [0, 0, 0];
+  let fitting = 0;
+  let misfits = 0;
   let firstMisfit: string | undefined;
-  let firstShort: Row | undefined;
   let emptyTextLine: number | undefined;
   let last: Row | undefined;
   for await (const row of valueRows(table, reading)) {
@@ -65,10 +65,6 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
     fitting += 1;
     last = row;
     if (emptyTextLine === undefined && emptyTextsOf(row, table).length > 0) emptyTextLine = row.line;
-    if (isShort(row, table)) {
-      short += 1;
-      firstShort ??= row;
-    }
     for (const [index, cell] of row.cells.entries()) {
       if (!isBlank(cell)) table.columns[index]?.see(cell, row.line, row.kinds?.[index]);
     }
@@ -77,11 +73,6 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
     const remedy =
       'give the line of the header with --header, the separator with --separator, or the names with --columns';
     throw new Error(`${firstMisfit}, and most rows are like it: ${remedy}`);
-  }
-  if (firstShort !== undefined) {
-    const problem = `line ${firstShort.line} has only ${firstShort.width} of ${table.header.cells.length} cells`;
-    const others = short === 1 ? '' : `, and is one of ${short} short rows`;
-    reading.warn?.('short', `${problem}${others}: the last columns count as empty, so check that no value has moved`);
   }
   const { columns, isNumbered } = unnamed.settle(reading);
   const open = new Map<string, string>();
@@ -200,10 +191,7 @@ class Escapes {
     const end = endOfJoinedRows(row, dialect.separator, this.#table);
     if (end !== undefined) {
       const problem = `quotes join lines ${row.line} to ${end} into one row, but each looks like a whole row`;
-      const message = `${problem}: give --escapes none if quotes are text, or else --escapes quotes`;
-      // Sentences have commas, and may fit by chance.
-      if (dialect.separator !== ',') throw new Error(message);
-      this.#reading.warn?.('quotes', message);
+      throw new Error(`${problem}: give --escapes none if quotes are text, or else --escapes quotes`);
     }
     if (dialect.separator !== '\t') return;
     if (row.width !== width && row.cells.some(endsInEscape)) {

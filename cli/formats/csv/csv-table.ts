@@ -29,7 +29,7 @@ export async function csvTable(texts: () => AsyncIterable<string>, reading: Read
   const quotingLine = reading.empty === 'text' ? undefined : header.line;
   return {
     ...layout,
-    rows: (settled = dialect) => withDamageMarked(rowsOf(texts(), settled, quotingLine), layout),
+    rows: (settled = dialect) => withDamageMarked(rowsOf(texts(), settled, quotingLine), layout, reading),
     usualMarks: usualMarksOf(separator, head),
     description: `separator: ${separator === noSeparator ? 'none' : separator === '\t' ? 'tab' : shown(separator)}`,
   };

@@ -17,3 +17,7 @@ export interface Sheet {
 /** No text of a cell begins with these noncharacters. They carry what the library would take for an empty cell. */
 export const errorMark = '\ufdd0';
 export const uncalculatedMark = '\ufdd1';
+
+/** 1 for `A`, and 27 for `AA`. */
+export const columnOf = (letters: string): number =>
+  [...letters].reduce((sum, letter) => sum * 26 + Number.parseInt(letter, 36) - 9, 0);

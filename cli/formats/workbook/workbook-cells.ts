@@ -1,12 +1,9 @@
 /** Rewrites the cells of a sheet that the library would misread or refuse. */
-import { errorMark, uncalculatedMark } from './sheet.ts';
+import { columnOf, errorMark, uncalculatedMark } from './sheet.ts';
 import { type Formats, textOfCode } from './workbook-formats.ts';
 
 const rowOrCell = /<(?:\w+:)?(c|row)(?=[\s/>])[^<>]*>/g;
 const address = /\sr=["']([A-Z]*)(\d+)/;
-
-const columnOf = (letters: string): number =>
-  [...letters].reduce((sum, letter) => sum * 26 + Number.parseInt(letter, 36) - 9, 0);
 
 const lettersOf = (column: number): string =>
   column === 0 ? '' : `${lettersOf(Math.floor((column - 1) / 26))}${String.fromCharCode(65 + ((column - 1) % 26))}`;

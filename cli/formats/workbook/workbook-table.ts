@@ -7,6 +7,7 @@ import { layoutOfRows } from '../csv/csv-layout.ts';
 import { type CellKind, isBlank, type Row, rowOf } from '../csv/csv-rows.ts';
 import type { Table } from '../csv/csv-table.ts';
 import { type Cell, errorMark, type Sheet, uncalculatedMark } from './sheet.ts';
+import { withMergedCellsSettled } from './workbook-merges.ts';
 import { type TimeWriter, timeWriterOf } from './workbook-times.ts';
 
 /** @returns undefined if no sheet has a cell @throws {Error} the workbook lacks the sheet */
@@ -15,8 +16,10 @@ export function workbookTable(sheets: readonly Sheet[], reading: Reading): Table
   if (sheet === undefined) return undefined;
   const timeText = timeWriterOf(sheet);
   let line = 0;
+  // The layout comes from the cells as they are saved.
+  let filledRows = sheet.rows;
   const rows = function* () {
-    for (const row of rowsIn(sheet, timeText, reading)) {
+    for (const row of rowsIn(filledRows, timeText, reading)) {
       ({ line } = row);
       yield row;
     }
@@ -29,12 +32,7 @@ export function workbookTable(sheets: readonly Sheet[], reading: Reading): Table
   }
   const description = `sheet: ${shown(sheet.name)}`;
   const layout = layoutOfRows(first, reading);
-  const range = sheet.merged.find((each) => Number(each.replace(/^.*\D/, '')) > layout.header.line);
-  if (range !== undefined)
-    reading.warn?.(
-      'merged',
-      `only the first row of merged cells such as ${range} gets their value: unmerge and fill them if each row needs it`,
-    );
+  filledRows = withMergedCellsSettled(sheet, layout.header.line, reading);
   return { ...layout, rows, dialect: undefined, usualMarks: [], description, shareGiven };
 }
 
@@ -53,29 +51,24 @@ function chosenOf(sheets: readonly Sheet[], { sheet: wanted, warn }: Reading): S
   return found;
 }
 
-function* rowsIn({ rows }: Sheet, timeText: TimeWriter, { warn }: Reading): Generator<Row> {
+function* rowsIn(rows: Sheet['rows'], timeText: TimeWriter, { warn }: Reading): Generator<Row> {
   for (const [index, cells] of rows.entries()) {
     const texts = cells.map((cell, at) => {
       if (cell instanceof Date) return timeText(cell, at);
-      if (typeof cell !== 'string' || !(cell === uncalculatedMark || cell.startsWith(errorMark))) return textOf(cell);
-      const place = `line ${index + 1}, column ${at + 1}`;
-      if (cell !== uncalculatedMark) {
-        warn?.('errors', `${place}: errors such as ${shown(cell.slice(1))} are read as null`);
-        return nullCell;
-      }
-      warn?.(
-        'formulas',
-        `${place}: formulas without a saved result write nothing: save the file in a spreadsheet first`,
-      );
-      return '';
+      if (typeof cell !== 'string' || !cell.startsWith(errorMark)) return textOf(cell);
+      warn?.('errors', `line ${index + 1}, column ${at + 1}: errors such as ${shown(cell.slice(1))} are read as null`);
+      return nullCell;
     });
     const kinds = cells.map((cell, at) => (isBlank(texts[at] ?? '') ? undefined : kindOf(cell)));
     yield { ...rowOf(texts, index + 1, { isPadded: false }), kinds };
   }
 }
 
-const kindOf = (cell: Cell): CellKind | undefined =>
-  typeof cell === 'boolean' ? undefined : typeof cell === 'string' || cell instanceof Date ? 'text' : 'number';
+function kindOf(cell: Cell): CellKind | undefined {
+  if (cell === uncalculatedMark) return 'uncalculated';
+  if (typeof cell === 'boolean') return undefined;
+  return typeof cell === 'string' || cell instanceof Date ? 'text' : 'number';
+}
 
 function textOf(cell: Exclude<Cell, Date>): string {
   if (cell === null) return '';

@@ -5,9 +5,10 @@ import { indexLimits } from '../../../common/limits/indexes.ts';
 import { idField } from '../../../definitions/names.ts';
 import { dayFrom, instantFrom } from '../../../replica/values/times.ts';
 import { withoutId } from '../../client/fields.ts';
+import { quoted } from '../../client/notation.ts';
 import { isReserved } from '../names.ts';
 import { AccessPlanner, type Layout, type ModelRules, rulesOf } from './amplify-access.ts';
-import { idKeyOf, impliedField, isModel, joinsOf, keysOf } from './amplify-models.ts';
+import { idKeyOf, impliedField, isModel, joinsOf, keysOf, primaryKeyOf } from './amplify-models.ts';
 import { isAboutAccess, type Relation, relationOf, relationsOf } from './amplify-relations.ts';
 import { fieldNameIn, Namespace, unusedIn } from './namespace.ts';
 import type { Plan, PlannedCollection, PlannedField, Report, Shape } from './plan.ts';
@@ -181,12 +182,21 @@ function planKeys({ model, collection, names }: Layout, report: Report): void {
   if (idKey !== undefined && idKey !== 'id') report.hints.add(model.node, `${model.name}.${idKey} becomes the _id.`);
 }
 
-function importCommand({ model, collection }: Layout, rules: ModelRules): string {
+function importCommand({ model, collection, names }: Layout, rules: ModelRules): string {
   const owners = new Set(ownersIn(rules).flatMap(({ key, claim }) => (claim === 'sub' ? key : [])));
   const idKey = idKeyOf(model);
   return [
     `  cat ${model.name}/*.json.gz | npx tideline import ${collection.name} -`,
     ...(idKey === undefined || !/^\w+$/.test(idKey) ? [] : [`--id ${idKey}`]),
+    ...(idKey === undefined
+      ? [
+          `--match ${quoted(
+            primaryKeyOf(model)
+              .map((key) => names.get(key) ?? key)
+              .join(),
+          )}`,
+        ]
+      : []),
     ...(owners.size === 0 ? [] : [`--owners ${[...owners].join()}`]),
   ].join(' ');
 }

@@ -52,8 +52,8 @@ export function rulesIn(directive: Directive, model: SchemaType, subject: string
 export const isSame = (one: Who, other: Who): boolean => JSON.stringify(one) === JSON.stringify(other);
 
 /**
- * A join table gets the rules of two models. If both have one for a role, the later replaces the earlier, and each group
- * is a role. Across files the order is unknown, so such a role keeps only what both rules grant.
+ * A join table gets the rules of two models. If both have one for a role, the later replaces the earlier. Each
+ * group is a role. Across files the order is unknown, so such a role keeps only what both rules grant.
  * Source: `setRole` in accesscontrol/acm.ts of Amplify's auth transformer.
  */
 export function withoutReplaced(rules: readonly AuthRule[]): readonly AuthRule[] {

@@ -4,7 +4,7 @@ import type { Api } from '../api/client.ts';
 /** The definition of a collection in the form that the commands read and write files by; undefined if it has none. */
 export async function fieldsOf(api: Api, collection: string, signal: AbortSignal): Promise<Field | undefined> {
   const response = await api.fetch(fieldsPath(collection), { signal });
-  const { fields, isClosed }: { readonly fields: Field['fields'] | null; readonly isClosed?: boolean } =
+  const { fields, ...others }: Pick<Field, 'isClosed' | 'uniqueKeys'> & { readonly fields: Field['fields'] | null } =
     await response.json();
-  return fields ? { kind: 'map', fields, isClosed } : undefined;
+  return fields ? { ...others, kind: 'map', fields } : undefined;
 }

@@ -1,6 +1,19 @@
 /** The flags of `tideline import` as the fields of a form. */
-import { dateOrders, decimalMarks, epochUnits, percentReadings } from '../../../cli/client/notation.ts';
-import { characterOf, emptyReadings, listPathOf, type Reading } from '../../../cli/client/reading.ts';
+import {
+  clockChangeReadings,
+  dateOrders,
+  decimalMarks,
+  epochUnits,
+  percentReadings,
+} from '../../../cli/client/notation.ts';
+import {
+  characterOf,
+  emptyReadings,
+  listPathOf,
+  mergedReadings,
+  type Reading,
+  renamingsOf,
+} from '../../../cli/client/reading.ts';
 import { isEncoding } from '../../../cli/formats/decoding.ts';
 import { isTimeZone } from '../../../cli/formats/spelled-times.ts';
 
@@ -27,18 +40,40 @@ const text = (example: string, fits: (text: string) => boolean, flags: (text: st
 
 const always = () => true;
 const isLine = (text: string) => /^[1-9]\d{0,14}$/.test(text);
+const isYear = (text: string) => /^[12]\d{3}$/.test(text);
+const isRenaming = (text: string) => renamingsOf(text) !== undefined;
 const isCharacter = (text: string) => !text.includes('"');
 
 export const flags: readonly Flag[] = [
   { name: '--id', label: 'Field of the _id', ...text('email', always, (idField) => ({ idField })) },
+  { name: '--match', label: 'Match by fields', ...text('email', always, (names) => ({ match: names.split(',') })) },
+  {
+    name: '--merge-repeats',
+    label: 'Merge repeated ids',
+    ...choice(['yes', 'no'], (it) => ({ mergeRepeats: it === 'yes' })),
+  },
+  {
+    name: '--rename',
+    label: 'Rename columns',
+    ...text('E-Mail=email', isRenaming, (it) => ({ rename: renamingsOf(it) })),
+  },
   { name: '--sheet', label: 'Sheet', ...text('Sheet2', always, (sheet) => ({ sheet })) },
+  { name: '--merged', label: 'Rows of merged cells', ...choice(mergedReadings, (merged) => ({ merged })) },
   { name: '--text', label: 'Text columns', ...text('a,b', always, (names) => ({ text: names.split(',') })) },
   { name: '--values', label: 'Columns of values', ...text('a,b', always, (names) => ({ values: names.split(',') })) },
   { name: '--dates', label: 'Order of dates', ...choice(dateOrders, (dates) => ({ dates })) },
+  { name: '--first-year', label: 'Earliest year', ...text('1950', isYear, (year) => ({ firstYear: Number(year) })) },
   { name: '--decimal', label: 'Decimal mark', ...choice(decimalMarks, (decimal) => ({ decimal })) },
   { name: '--time-zone', label: 'Time zone', ...text('Europe/Berlin', isTimeZone, (timeZone) => ({ timeZone })) },
+  {
+    name: '--clock-change',
+    label: 'At a clock change',
+    ...choice(clockChangeReadings, (clockChange) => ({ clockChange })),
+  },
   { name: '--epoch', label: 'Time since 1970', ...choice(epochUnits, (epoch) => ({ epoch })) },
   { name: '--percent', label: 'Percentages', ...choice(percentReadings, (percent) => ({ percent })) },
+  { name: '--currencies', label: 'Currencies', ...text('$,€', always, (signs) => ({ currencies: signs.split(',') })) },
+  { name: '--short-rows', label: 'Allow short rows', ...choice(['yes', 'no'], (it) => ({ shortRows: it === 'yes' })) },
   { name: '--null', label: 'Missing values', ...text('-,?', always, (cells) => ({ null: cells.split(',') })) },
   { name: '--empty', label: 'Empty quotes', ...choice(emptyReadings, (empty) => ({ empty })) },
   { name: '--encoding', label: 'Encoding', ...text('windows-1251', isEncoding, (encoding) => ({ encoding })) },

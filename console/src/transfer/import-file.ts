@@ -2,7 +2,14 @@
 import type { Field } from '../../../cli/client/fields.ts';
 import type { Document, DocumentFile } from '../../../cli/client/reading.ts';
 import { Server } from '../../../cli/client/server.ts';
-import { type Batch, Batcher, type BatcherOptions, outgoingOf, type Rejection } from '../../../cli/import/batcher.ts';
+import {
+  type Batch,
+  Batcher,
+  type BatcherOptions,
+  outgoingOf,
+  type Rejection,
+  Repeats,
+} from '../../../cli/import/batcher.ts';
 import { checkEmptyTexts } from '../../../cli/import/empty-texts.ts';
 import { importDocuments, type Progress } from '../../../cli/import/import-documents.ts';
 import { ascendingIds } from '../../../cli/import/new-ids.ts';
@@ -72,7 +79,8 @@ async function open({ api, file, collection, typed, proposed }: FileImport, repo
   report.unit = documents.unit;
   report.shareGiven = documents.shareGiven;
   report.choices = documents.choices ?? [];
-  return { ...documents, server, warn, keptCounters: flags.keepCounters ? definition : undefined };
+  const { match, mergeRepeats } = flags;
+  return { ...documents, server, match, mergeRepeats, keptCounters: flags.keepCounters ? definition : undefined };
 }
 
 const previewDocuments = 5;
@@ -81,10 +89,12 @@ const previewItems = 200;
 
 /** The first documents, as they would be sent. @throws {Error} the file cannot be read */
 export async function previewOf(work: FileImport, report: Report, stopped: AbortSignal): Promise<readonly Document[]> {
-  const { items, idField } = await open(work, report, stopped);
+  const file = await open(work, report, stopped);
+  const repeats = file.mergeRepeats ? undefined : new Repeats(file);
   const documents: Document[] = [];
-  for await (const item of items) {
-    const one = outgoingOf(item, idField, () => '');
+  for await (const item of file.items) {
+    const read = outgoingOf(item, file.idField, () => '');
+    const one = ('json' in read ? repeats?.see(read) : undefined) ?? read;
     if ('json' in one) {
       const { _id, ...fields } = JSON.parse(one.json);
       documents.push(one.hasNewId ? fields : { _id, ...fields });

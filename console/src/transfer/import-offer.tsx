@@ -61,12 +61,14 @@ function usePlan(file: File, collection: string, chosen: Typed, offered: Target)
   const isNew = !offered.existing.has(collection);
   const { proposal, ...proposing } = useProposalOf(file, chosen, isNew);
   const saving = useSaving(collection, proposal);
-  const idField = proposal?.idField ?? (collection === offered.collection ? offered.idField : undefined);
+  const idField = proposal?.idField;
+  const finding = collection === offered.collection ? offered.finding : undefined;
   const fields = saving.change && proposal?.fields;
   const work = useMemo((): FileImport => {
-    const typed = idField === undefined ? chosen : { '--id': idField, ...chosen };
+    const usual = idField === undefined ? finding : { '--id': idField };
+    const typed = chosen['--id'] || chosen['--match'] ? chosen : { ...usual, ...chosen };
     return { api, file, collection, typed, proposed: fields && fieldOf({ kind: 'map', fields }) };
-  }, [api, file, collection, idField, chosen, fields]);
+  }, [api, file, collection, idField, finding, chosen, fields]);
   const preview = usePreview(work);
   const isSettled = preview?.work === work && !proposing.isLoading && !saving.isLoading && !saving.isRunning;
   const warnings = new Map([...(proposing.warnings ?? []), ...(preview?.report.warnings ?? [])]);
@@ -75,6 +77,11 @@ function usePlan(file: File, collection: string, chosen: Typed, offered: Target)
 
 const makesNew = 'The import makes this new collection.';
 const merges = 'A document whose _id exists already is merged into the stored one.';
+
+function originOfIds({ '--id': idField, '--match': match }: Typed): string {
+  if (match) return ` A row updates the document with the same ${match}.`;
+  return idField ? ` The _id is taken from ${idField}.` : '';
+}
 
 function Choices(props: OfferProps & { readonly offered: Target }) {
   const { file, collection: open, offered, onClose, onAccept } = props;
@@ -106,7 +113,7 @@ function Choices(props: OfferProps & { readonly offered: Target }) {
       <Stack gap="sm" inert={saving.isRunning}>
         <TextInput
           label="Collection"
-          description={`${plan.isNew ? makesNew : merges}${idField ? ` The _id is taken from ${idField}.` : ''}`}
+          description={`${plan.isNew ? makesNew : merges}${originOfIds(work.typed)}`}
           autoFocus
           data-autofocus
           value={collection}

@@ -5,7 +5,8 @@ import { collectionFor, collectionNameOf } from '../../../cli/infer/names.ts';
 import type { Api } from '../api/client.ts';
 import { operation } from '../api/operation.ts';
 import { fieldsOf } from './fields.ts';
-import { fits } from './fit.ts';
+import { findingOf, fits } from './fit.ts';
+import type { Typed } from './flags.ts';
 import { type FileImport, newReport, previewOf } from './import-file.ts';
 import { sourceOf } from './source.ts';
 
@@ -21,8 +22,8 @@ export interface Target {
   readonly collection: string;
   /** The collections that have documents or a definition. */
   readonly existing: ReadonlySet<string>;
-  /** The key of the file from which the stored documents have their `_id`, so that a second import adds none twice. */
-  readonly idField: string | undefined;
+  /** The option by which the rows find their stored documents, so that a second import adds none twice. */
+  readonly finding: Typed;
 }
 
 /** The names may agree while the kinds do not. A question about the file is no rejection: the user can answer it. */
@@ -43,20 +44,17 @@ export async function targetOf(api: Api, file: File, open: string | undefined, s
   const existing = new Set(collections.map(({ name }) => name));
   // A new collection gets a name that a definition can have.
   const own = existing.has(collectionNameOf(file.name)) ? collectionNameOf(file.name) : collectionFor(file.name);
-  let stored: readonly Document[] = [];
-  const targetAt = (collection: string): Target => {
-    const isId = (key: string) => stored.every((one) => key in one && String(one[key]) === one._id);
-    const idField = stored.length === 0 || keys.has('_id') ? undefined : [...keys].find(isId);
-    return { collection, existing, idField };
-  };
+  let finding: Typed = {};
+  const targetAt = (collection: string): Target => ({ collection, existing, finding });
   const takesFile = async (collection: string) => {
-    stored = [];
+    finding = {};
     if (!existing.has(collection)) return true;
     const [definition, { documents }] = await Promise.all([
       fieldsOf(api, collection, signal),
       api.request(sampleQuery, { collection }, { signal }),
     ]);
-    stored = documents.nodes.map(({ value }) => value);
+    const stored = documents.nodes.map(({ value }) => value);
+    finding = findingOf(keys, stored, definition);
     const storedKeys = stored.flatMap((one) => Object.keys(one));
     if (!fits(keys, { definition, storedKeys }, collection.toLowerCase() === own.toLowerCase())) return false;
     return definition === undefined || !(await rejectsAll({ api, file, collection, typed: { '--to': '50' } }, signal));

@@ -1,6 +1,6 @@
 /** The console's frame, and its import and export. */
 import { once } from 'node:events';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createTideline, type EmbeddedTideline, type TidelineOptions } from '../../../server/embedded.ts';
 import { dated, workbookOf } from '../../cli/workbooks.ts';
+import { temporaryFolder } from '../../replica/replicas.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -289,6 +290,36 @@ describe('import and export', () => {
     await button(page, 'Done').click();
 
     await expect.poll(() => page.getByRole('grid', { name: 'steps' }).textContent()).toMatch(/Boil.*Pour/);
+  });
+
+  it('match a corrected file by a unique field, and ask about its repeated and short rows', async () => {
+    await using folder = await temporaryFolder();
+    const COLLECTIONS = join(folder.path, 'collections.ts');
+    await writeFile(
+      COLLECTIONS,
+      `import { collection, defineCollections, string } from 'tideline';
+      const fields = { mail: string({ unique: true }), name: string(), city: string() };
+      export default defineCollections({ guests: collection('Guest', fields) });`,
+    );
+    await using server = await openServer({ COLLECTIONS });
+    await server.run('mutation { createGuest(guest: { _id: "g", mail: "a", name: "An" }) { __typename } }');
+    const page = await stage.visit(`${server.url}/console/data/guests`);
+    await button(page, 'Import').waitFor();
+    const dialog = page.getByRole('dialog');
+    const questions = dialog.getByRole('group', { name: 'Open questions' });
+
+    await drop(page, 'guests.csv', 'mail,name,city\na,Ann,Oslo\na,Other,Rome\nb,Bob\n');
+    await dialog.getByText('A row updates the document with the same mail.').waitFor();
+    await questions.getByLabel('Merge repeated ids').waitFor();
+    await questions.getByLabel('Allow short rows').selectOption('yes');
+    await dialog.getByRole('cell', { name: '"Bob"' }).waitFor();
+    await dialog.getByRole('button', { name: 'Import' }).click();
+
+    await dialog.getByText(/^2 documents imported into guests, 1 rejected/).waitFor();
+    expect(await server.run('{ guest(id: "g") { name } guests { totalCount } }')).toEqual({
+      guest: { name: 'Ann' },
+      guests: { totalCount: 2 },
+    });
   });
 
   it('keep the kinds that a collection stores, and ask before "" blanks a text', async () => {
