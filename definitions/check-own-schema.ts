@@ -1,7 +1,7 @@
-/** Checks the options `typeDefs`, `resolvers` and `serverResolvers`. */
+/** Checks the options `typeDefs`, `resolvers`, `serverResolvers` and `directives`. */
 
 import { isRecord } from '../common/is-record.ts';
-import type { OwnSchema, ResolverMap, TypeDocument } from './own-schema.ts';
+import type { DirectiveFunction, OwnSchema, ResolverMap, TypeDocument } from './own-schema.ts';
 
 const mapNames = ['resolvers', 'serverResolvers'] as const;
 
@@ -10,6 +10,7 @@ export function checkOwnSchema(options: Readonly<Record<string, unknown>>, fault
   if (options.typeDefs === undefined) {
     for (const name of mapNames.filter((one) => options[one] !== undefined))
       faults.push(`${name} needs typeDefs: add the SDL of its fields, or use them in extend`);
+    if (options.directives !== undefined) faults.push('directives needs typeDefs: add the SDL, or remove the option');
     return undefined;
   }
   const given: readonly unknown[] = [options.typeDefs].flat(Number.POSITIVE_INFINITY);
@@ -20,7 +21,20 @@ export function checkOwnSchema(options: Readonly<Record<string, unknown>>, fault
     typeDefs,
     resolvers: checkMap('resolvers', options.resolvers, faults),
     serverResolvers: checkMap('serverResolvers', options.serverResolvers, faults),
+    directives: checkDirectives(faults, options.directives),
   };
+}
+
+const isEntry = (value: unknown): value is 'ignored' | DirectiveFunction =>
+  value === 'ignored' || typeof value === 'function';
+
+function checkDirectives(faults: string[], given: unknown = {}): OwnSchema['directives'] {
+  if (!isRecord(given)) faults.push("directives must be an object, such as { cacheControl: 'ignored' }");
+  const entries = new Map<string, 'ignored' | DirectiveFunction>();
+  for (const [name, entry] of Object.entries(isRecord(given) ? given : {}))
+    if (isEntry(entry)) entries.set(name, entry);
+    else faults.push(`directives.${name} must be 'ignored', or a function: (resolve, args) => resolve`);
+  return entries;
 }
 
 function isSdl(value: unknown): value is string | TypeDocument {

@@ -97,7 +97,8 @@ const isThrough = (rule: unknown): rule is Members => isRecord(rule) && rule.to 
 /** @throws {DefinitionError} */
 function checkReadRule(rule: unknown, scope: Scope): readonly Rule[] {
   if (isThrough(rule)) throw new DefinitionError('through is for create, update, remove and the write rule of a field');
-  return [checkRule(membersOf(rule), scope)];
+  const members = membersOf(rule);
+  return [{ ...checkRule(members, scope), ...(members.where === true && { statesAll: true }) }];
 }
 
 /** `through` becomes one rule for each that it encloses. @throws {DefinitionError} */

@@ -210,6 +210,8 @@ export interface CollectionDefinition {
   readonly dependents?: readonly Dependents[] | undefined;
   /** Undefined: only the admin has access. */
   readonly access?: AccessRules | undefined;
+  /** Whether the app has written `access.read`, if only as `[]`. */
+  readonly statesRead?: true | undefined;
   /** Judges each change of a document; returns why it is refused. */
   readonly beforeCommit?: Judge | undefined;
   /** Whether `beforeCommit` judges by what the replica knows, so that its reads need not hold at the commit. */
@@ -275,7 +277,7 @@ export interface Definitions {
   readonly roles?: RolesDefinition | undefined;
   /** The claims of a cookie that its user's device gets, besides `sub`. */
   readonly deviceClaims?: readonly string[] | undefined;
-  /** The app's `typeDefs` with its two resolver maps. Undefined if it has no `typeDefs`. */
+  /** The app's `typeDefs` with its resolver maps and directives. Undefined if it has no `typeDefs`. */
   readonly ownSchema?: OwnSchema | undefined;
   readonly extend?: Extension | undefined;
   readonly pothos?: PothosOptions | undefined;

@@ -11,7 +11,7 @@ import type { ResolverMap, TypeDefs } from './own-schema.ts';
 import type { RolesSource } from './roles-language.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
-import type { ServerResolvers } from './server-resolvers.ts';
+import type { Directives, ServerResolvers } from './server-resolvers.ts';
 import type { Resolvers } from './shared-resolvers.ts';
 import type { SinkSource } from './sink-language.ts';
 import { siteOptions } from './site-options.ts';
@@ -54,7 +54,7 @@ export type { Through } from './rule-language.ts';
 export { and, anyone, claim, not, or, path, role, signedIn, through } from './rule-language.ts';
 export type { CustomScalars } from './scalar-types.ts';
 export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-language.ts';
-export type { ServerResolvers } from './server-resolvers.ts';
+export type { Directives, ServerResolvers } from './server-resolvers.ts';
 export type { Resolvers } from './shared-resolvers.ts';
 export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
 export type { MutationTools, OperationContext, ResolverTools, ServerContext } from './tool-types.ts';
@@ -185,6 +185,11 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
   readonly resolvers?: Resolvers<Sources> | ResolverMap | undefined;
   /** Resolvers for the fields of `typeDefs` that only the server runs. They may be asynchronous. */
   readonly serverResolvers?: ServerResolvers<Sources> | ResolverMap | undefined;
+  /**
+   * An entry for each directive that `typeDefs` uses: `'ignored'`, or a function that wraps its fields' resolvers.
+   * Only the server answers a wrapped field. The function does not guard the sync: that takes a `read` rule.
+   */
+  readonly directives?: Directives<Sources> | undefined;
   /** Called at the start with the builder of the schema, which is that of Pothos: https://pothos-graphql.dev */
   readonly extend?: Extend<Sources>;
   /** The claims of a cookie that its user's browser gets, for shared resolvers. The others stay at the server. */

@@ -28,3 +28,21 @@ export const mutationsNamedBy = (rules: WriteRuleList['rules']): readonly string
 
 export const namedMutations = (collections: readonly CollectionDefinition[]): ReadonlySet<string> =>
   new Set(collections.flatMap(writeRuleLists).flatMap(({ rules }) => mutationsNamedBy(rules)));
+
+/** The actions by which users can write without the mutation. */
+export function openActions(
+  { access = noRules, fieldRules = [] }: CollectionDefinition,
+  mutation: string,
+): readonly WriteAction[] {
+  const names = (rules: WriteRuleList['rules']) => mutationsNamedBy(rules).includes(mutation);
+  // The app has said which field belongs to the mutation, so the other fields are open on purpose.
+  if (fieldRules.some(({ write = [] }) => names(write) && !isOpenToAll(write))) return [];
+  // An app that guards the mutation trusts the roles that it exempts.
+  const isGuarded = writeActions.some((action) => names(access[action]));
+  return writeActions.filter((action) => (isGuarded ? isOpenToAll : isOpenToSome)(access[action]));
+}
+
+const isOpenToSome = (rules: WriteRuleList['rules']): boolean => rules.some(({ through }) => through === undefined);
+
+const isOpenToAll = (rules: WriteRuleList['rules']): boolean =>
+  isOpenToSome(rules.filter(({ grantee }) => grantee.to !== 'roles'));

@@ -1,4 +1,5 @@
-/** The options `typeDefs`, `resolvers` and `serverResolvers`, with which an app brings a schema of its own. */
+/** The options `typeDefs`, `resolvers`, `serverResolvers` and `directives`, with which an app brings its own schema. */
+import type { GraphQLResolveInfo } from 'graphql';
 
 /** A parsed document of SDL. The tag `gql` keeps the text in `loc`. */
 export interface TypeDocument {
@@ -12,8 +13,14 @@ export type TypeDefs = string | TypeDocument | readonly TypeDefs[];
 /** By the name of a type: the resolvers of its fields, the functions of a scalar, or the values of an enum. */
 export type ResolverMap = Readonly<Record<string, object | undefined>>;
 
+export type ServerResolver = (parent: unknown, args: object, context: object, info: GraphQLResolveInfo) => unknown;
+
+/** The app's code, so it may return anything. */
+export type DirectiveFunction = (resolve: ServerResolver, args: Readonly<Record<string, unknown>>) => unknown;
+
 export interface OwnSchema {
   readonly typeDefs: readonly (string | TypeDocument)[];
   readonly resolvers: ResolverMap;
   readonly serverResolvers: ResolverMap;
+  readonly directives: ReadonlyMap<string, 'ignored' | DirectiveFunction>;
 }

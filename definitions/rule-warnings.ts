@@ -26,29 +26,7 @@ export function ruleWarnings(definitions: Definitions): readonly string[] {
     ),
     ...warningsOf({ access: otherRules }).map((text) => `otherCollections: ${text}`),
     ...unsharedTargets(definitions),
-    ...syncedSecrets(definitions),
   ];
-}
-
-const secretName = /password|passwd|secret|hash$|salt$|token$|apikey/i;
-
-/**
- * A server of its own hides a stored field by leaving it out of the SDL. Devices sync whole documents, so here only a
- * rule hides it.
- */
-function syncedSecrets({ collections, ownSchema, api }: Definitions): readonly string[] {
-  if (ownSchema === undefined && api.generated) return [];
-  const readable = collections.filter((one) => one.api !== false && (one.access?.read.length ?? 0) > 0);
-  return readable.flatMap(({ name, fields }) =>
-    Object.entries(fields)
-      .filter(
-        ([key, field]) => field.kind === 'string' && field.read === undefined && secretName.test(field.renamed ?? key),
-      )
-      .map(
-        ([key, { renamed = key }]) =>
-          `collection ${JSON.stringify(name)}: each reader's device gets the field ${renamed}, even if the schema does not show it: give the field a rule for read, or move it to a collection with api: false`,
-      ),
-  );
 }
 
 /**

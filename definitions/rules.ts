@@ -64,6 +64,8 @@ interface RuleBase {
 export interface Rule extends RuleBase {
   /** Undefined if the rule holds for every document. */
   readonly where: Condition | undefined;
+  /** A rule for reading has the filter `true`, by which the app confirms that it means every document. */
+  readonly statesAll?: true;
 }
 
 /** The keypaths that each kind of operation may write to. */

@@ -1,4 +1,4 @@
-/** The types of `serverResolvers`, which follow from the definitions. */
+/** The types of `serverResolvers` and `directives`, which follow from the definitions. */
 import type { GraphQLFieldExtensions, GraphQLResolveInfo } from 'graphql';
 import type { DocumentOf, Sources } from './document-types.ts';
 import type { ServerContext } from './tool-types.ts';
@@ -33,3 +33,19 @@ export type ServerResolvers<Collections extends Sources> = {
   readonly Subscription?: Readonly<Record<string, Subscriber<ServerContext<Collections>>>>;
   readonly [type: string]: Fields<never, ServerContext<Collections>> | object | undefined;
 };
+
+type Arguments = Readonly<Record<string, unknown>>;
+
+type WrappedResolver<Context> = {
+  resolve(parent: unknown, args: Arguments, context: Context, info: GraphQLResolveInfo): unknown;
+}['resolve'];
+
+/** As a method it also takes a function that declares the types of the directive's arguments. */
+type DirectiveFunction<Context> = {
+  wrap(resolve: WrappedResolver<Context>, args: Arguments): WrappedResolver<Context>;
+}['wrap'];
+
+/** By the name of a directive: what becomes of it. Use it with `satisfies`. */
+export type Directives<Collections extends Sources> = Readonly<
+  Record<string, 'ignored' | DirectiveFunction<ServerContext<Collections>>>
+>;

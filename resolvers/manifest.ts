@@ -48,6 +48,8 @@ export interface ManifestObject {
   readonly lacksNode?: true;
   /** The custom fields that have a shared resolver, or show a property. */
   readonly shared?: ByName<Sharing & { readonly output: ManifestOutput }>;
+  /** The fields that would be shared, if no directive wrapped their resolvers. */
+  readonly guarded?: readonly string[];
   /** Besides the one that `is` implies. */
   readonly interfaces?: readonly string[];
 }

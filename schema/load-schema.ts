@@ -8,7 +8,7 @@ import { buildSchema, generatedSchema, withoutServer } from './schema.ts';
 /** @throws {DefinitionError} a custom resolver does not fit the schema */
 export async function loadSchema(
   definitions: Definitions,
-  warn: (message: string) => void,
+  _warn: (message: string) => void,
   issueToken: IssueToken = withoutServer,
 ): Promise<GraphQLSchema> {
   const { ownSchema } = definitions;
@@ -17,7 +17,5 @@ export async function loadSchema(
   const declared = readTypeDefs(ownSchema, definitions, issueToken, (taken) =>
     generatedSchema(definitions, new ApiNames(definitions.collections, taken)),
   );
-  const schema = buildSchema(definitions, issueToken, declared);
-  for (const warning of declared.warnings) warn(warning);
-  return schema;
+  return buildSchema(definitions, issueToken, declared);
 }

@@ -151,12 +151,12 @@ class TypeList {
    * Lists the shared fields, whether or not the page has their resolvers, so that a stored manifest serves the app's
    * next release.
    */
-  shared(fields: readonly Field[]): Pick<ManifestObject, 'shared'> {
-    const shared = hasSharedResolvers(this.#schema)
-      ? fields.filter((field) => sharingOf(field) && ![field, ...field.args].some(({ type }) => this.#isClosed(type)))
-      : [];
-    if (shared.length === 0) return {};
-    return { shared: byName(shared, (field) => ({ output: this.#output(field), ...sharingOf(field) })) };
+  shared(fields: readonly Field[]): Pick<ManifestObject, 'shared' | 'guarded'> {
+    const known = fields.filter((field) => ![field, ...field.args].some(({ type }) => this.#isClosed(type)));
+    const shared = hasSharedResolvers(this.#schema) ? known.filter(sharingOf) : [];
+    const guarded = known.filter(({ extensions }) => extensions.guarded?.sharing).map(({ name }) => name);
+    const described = (field: Field) => ({ output: this.#output(field), ...sharingOf(field) });
+    return { ...(shared.length > 0 && { shared: byName(shared, described) }), ...(guarded.length > 0 && { guarded }) };
   }
 
   /** A device that lacks the value of such a root field must report an error, and may not show null. */

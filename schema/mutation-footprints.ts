@@ -5,11 +5,12 @@
 import type { GraphQLSchema } from 'graphql';
 import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
+import { type WriteAction, writeActions } from '../definitions/named-mutations.ts';
 import type { Condition } from '../definitions/rules.ts';
 import { type Footprint, recordIn } from '../resolvers/typed/footprint.ts';
-import { sharedFunctionOf } from '../resolvers/typed/shared-resolver.ts';
 import type { MutationField } from './mutation-fields.ts';
 import { customMutations } from './named-mutations.ts';
+import { resolverTextsOf } from './resolver-texts.ts';
 import { wrapField } from './wrappers.ts';
 
 /** By the name of a mutation. */
@@ -53,8 +54,14 @@ const passedQueryTool = /(?<![.\w])(?:find|count|aggregate)\s*[,})]/;
 const collectionsIn = (text: string, call: RegExp): readonly string[] =>
   Array.from(text.matchAll(call)).flatMap(([, collection]) => collection ?? []);
 
+const callsByAction = { create: callOf('upsert'), update: callOf('upsert|update'), remove: callOf('remove') };
+
+/** What the text of a mutation's resolver does to a collection, with its caller's rights or the admin's. */
+export const actionsInText = (mutation: MutationField, collection: string): readonly WriteAction[] =>
+  writeActions.filter((action) => collectionsIn(textOf(mutation), callsByAction[action]).includes(collection));
+
 function footprintInText(mutation: MutationField, definitions: Definitions): Footprint {
-  const text = textOf(mutation, definitions);
+  const text = textOf(mutation);
   const checkedBy = (call: RegExp) => (mutation.field.extensions.merges === true ? [] : collectionsIn(text, call));
   const queried = checkedBy(queryCall);
   const checked = new Set([...queried, ...checkedBy(getCall)]);
@@ -83,10 +90,4 @@ function keysIn(condition: Condition): readonly string[] {
   return condition.kind === 'some' ? ['_id', condition.name] : [String(condition.path[0])];
 }
 
-function textOf({ name, field }: MutationField, { ownSchema }: Definitions): string {
-  const [type = 'Mutation'] = name.split('.').slice(0, -1);
-  const ofServer: unknown = Object(ownSchema?.serverResolvers[type])[field.name];
-  // A resolver map may have `{ resolve }` in place of the function.
-  const resolve: unknown = Object(ofServer).resolve ?? ofServer ?? field.extensions.pothosOriginalResolve;
-  return String(sharedFunctionOf(resolve) ?? resolve);
-}
+const textOf = ({ field }: MutationField): string => resolverTextsOf(field)[0]?.text ?? '';

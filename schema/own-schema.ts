@@ -15,7 +15,8 @@ import { type Fields, type Narrowing, narrowedSchema } from './narrowed-schema.t
 
 /** The types and fields of an app's `typeDefs`. */
 export interface DeclaredTypes {
-  readonly warnings: readonly string[];
+  /** They stop the start, together with those that show only in the whole schema. */
+  readonly faults: readonly string[];
   addTo(builder: Builder): void;
   /** Adds what Pothos cannot: the SDL's directives, its `__resolveType` functions, and its type of `_id`. */
   complete(schema: GraphQLSchema): GraphQLSchema;
@@ -37,6 +38,10 @@ function declaredType(sdl: GraphQLSchema | undefined, name: string): GraphQLName
 
 /** The app's `typeDefs` alone, without resolvers. Undefined if it has none. */
 const sdlOf = ({ extensions: { sdl } }: GraphQLSchema): GraphQLSchema | undefined => (isSchema(sdl) ? sdl : undefined);
+
+/** Whether `typeDefs` declares a type, and does not only name or extend it. */
+export const declaresType = (schema: GraphQLSchema, name: string): boolean =>
+  declaredType(sdlOf(schema), name) !== undefined;
 
 /** By the name of a type, the directives `@key` that `typeDefs` gives it. */
 export type EntityKeys = ReadonlyMap<string, readonly string[]>;

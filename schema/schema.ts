@@ -15,6 +15,7 @@ import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
+import { exposureFaults } from './exposure.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
 import { orderNamespaces } from './mutation-fields.ts';
@@ -65,7 +66,7 @@ export const withoutServer: IssueToken = () => Promise.reject(new Error('issueTo
 
 /**
  * @param declared the definitions' `typeDefs`, which `loadSchema` reads
- * @throws {DefinitionError} a custom resolver does not fit the schema
+ * @throws {DefinitionError} a custom resolver does not fit the schema, or only seems to protect documents
  */
 export function buildSchema(
   definitions: Definitions,
@@ -86,6 +87,8 @@ export function buildSchema(
   profileFields(schema);
   boundResults(schema);
   prepareForApps(schema, definitions);
+  const faults = [...(declared?.faults ?? []), ...exposureFaults(schema, definitions)];
+  if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
   return schema;
 }
 

@@ -72,6 +72,7 @@ export const searchWords: Readonly<Record<string, string>> = {
   'clients/plain': 'SSE Postman GraphiQL playground',
 
   'guide/bring-your-server': 'migrate port existing Apollo Server Yoga schema-first SDL typeDefs',
+  'guide/keep-your-checks': 'schema directive auth hasRole graphql-shield middleware guard',
   'guide/from-amplify': 'migrate AWS AppSync',
   'guide/from-atlas': 'migrate MongoDB Realm',
   'guide/from-hasura': 'migrate',

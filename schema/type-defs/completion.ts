@@ -11,6 +11,7 @@ import {
   isInputObjectType,
   isInterfaceType,
   isObjectType,
+  OperationTypeNode,
   parseType,
   typeFromAST,
 } from 'graphql';
@@ -25,6 +26,7 @@ import type { FieldScope } from './field-resolvers.ts';
 export function completed(schema: GraphQLSchema, scope: FieldScope): GraphQLSchema {
   const { sdl } = scope;
   describeStoredTypes(schema, scope);
+  keepRootNodes(schema, sdl);
   keepDefaults(schema);
   for (const declared of Object.values(sdl.getTypeMap()).filter(isAbstractType)) {
     const type = schema.getType(declared.name);
@@ -44,16 +46,26 @@ export function completed(schema: GraphQLSchema, scope: FieldScope): GraphQLSche
 const sameIn = (schema: GraphQLSchema, type: object) => typeFromAST(schema, parseType(String(type)));
 
 /** The type of a collection is generated, and so is its field `_id`. */
-function describeStoredTypes(schema: GraphQLSchema, { sdl, definitions }: FieldScope): void {
+function describeStoredTypes(schema: GraphQLSchema, { sdl, definitions, directives }: FieldScope): void {
   for (const { type: name } of definitions.collections) {
     const declared = sdl.getType(name);
     const type = schema.getType(name);
     if (!isObjectType(declared) || !isObjectType(type)) continue;
-    if (!isBorrowed(declared)) Object.assign(type, { description: declared.description, astNode: declared.astNode });
+    if (!isBorrowed(declared)) type.description = declared.description;
+    type.astNode = declared.astNode;
+    type.extensions = { ...type.extensions, guards: directives.on(name) };
     const { _id: declaredId } = declared.getFields();
     const { _id: id } = type.getFields();
     if (declaredId && !isBorrowed(declaredId) && id)
       Object.assign(id, { type: sameIn(schema, declaredId.type), description: declaredId.description });
+  }
+}
+
+/** A plugin that implements a directive finds it in the type's node. */
+function keepRootNodes(schema: GraphQLSchema, sdl: GraphQLSchema): void {
+  for (const operation of Object.values(OperationTypeNode)) {
+    const type = schema.getRootType(operation);
+    if (type) type.astNode = sdl.getRootType(operation)?.astNode;
   }
 }
 

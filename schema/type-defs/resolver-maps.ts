@@ -2,7 +2,6 @@
 import {
   type GraphQLNamedType,
   type GraphQLObjectType,
-  type GraphQLResolveInfo,
   type GraphQLSchema,
   isAbstractType,
   isInterfaceType,
@@ -11,13 +10,12 @@ import {
 } from 'graphql';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import type { OwnSchema, ResolverMap } from '../../definitions/own-schema.ts';
+import type { OwnSchema, ResolverMap, ServerResolver } from '../../definitions/own-schema.ts';
 import { resolverIn } from '../../resolvers/typed/map-members.ts';
 import type { SharedResolver } from '../../resolvers/typed/shared-tools.ts';
 import { isBorrowed, ownFieldsOf, usualRootNames } from '../own-schema.ts';
+import type { ResolverText } from '../resolver-texts.ts';
 import { namespacesOf } from './namespaces.ts';
-
-export type ServerResolver = (parent: unknown, args: object, context: object, info: GraphQLResolveInfo) => unknown;
 
 export type GivenResolver =
   | { readonly kind: 'shared'; readonly resolve: SharedResolver }
@@ -73,6 +71,16 @@ export class ResolverMaps {
       if (shared) return { kind: 'shared', resolve: shared };
     }
     return undefined;
+  }
+
+  /** A mutation may be in both maps. The resolver that the server runs comes first. */
+  textsOf(type: GraphQLObjectType, field: string): readonly ResolverText[] {
+    const given = this.of(type, field);
+    if (given === undefined) return [];
+    if (given.kind === 'subscription') return [{ isShared: false, text: `${given.subscribe} ${given.resolve ?? ''}` }];
+    const own = { isShared: given.kind === 'shared', text: String(given.resolve) };
+    const ofDevices = own.isShared ? undefined : resolverIn(this.#member(this.#own.resolvers, type, field));
+    return ofDevices ? [own, { isShared: true, text: String(ofDevices) }] : [own];
   }
 
   /** Options such as `cost` or `maySkip`. They may stand in `serverResolvers`, also for a shared resolver. */

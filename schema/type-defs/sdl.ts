@@ -81,7 +81,7 @@ function parsed(source: Source): DocumentNode {
  */
 export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema, borrowed: IResolvers): GraphQLSchema {
   try {
-    const bare = makeExecutableSchema({ typeDefs: [...documents] });
+    const bare = makeExecutableSchema({ typeDefs: documents.map(copyOf) });
     // Default values depend on the functions of scalars, and on the values that stand for an enum's names.
     const leaves = Object.entries({ ...own.resolvers, ...own.serverResolvers, ...borrowed }).flatMap(
       ([name, given]) => {
@@ -94,13 +94,16 @@ export function schemaOf(documents: readonly DocumentNode[], own: OwnSchema, bor
     if (leaves.length === 0) return bare;
     // The library checks the members of each scalar and enum itself.
     const resolvers = Object.fromEntries(leaves) as IResolvers;
-    return makeExecutableSchema({ typeDefs: [...documents], resolvers });
+    return makeExecutableSchema({ typeDefs: documents.map(copyOf), resolvers });
   } catch (cause) {
     const lines = describeFailure(cause).split('\n').filter(Boolean);
     const located = [...new Set(lines)].map((line) => `${placeOf(unknownNodeOf(line, documents))}: ${line}`);
     throw new DefinitionError(located.join('\n'), { cause });
   }
 }
+
+/** The library changes the nodes that it merges, and so would overwrite the arguments of a directive. */
+const copyOf = (document: DocumentNode): DocumentNode => visit(document, { leave: (node) => ({ ...node }) });
 
 /** The library would also copy the scalar's name, and rename the type. */
 function scalarOf(given: object): object {

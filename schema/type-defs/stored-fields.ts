@@ -14,14 +14,9 @@ import {
 } from 'graphql';
 import { invariant } from '../../common/invariant.ts';
 import { similarName } from '../../definitions/check-conditions.ts';
-import type {
-  CollectionDefinition,
-  Definitions,
-  FieldDefinition,
-  FieldDefinitions,
-  ValueSource,
-} from '../../definitions/definitions.ts';
+import type { CollectionDefinition, Definitions, FieldDefinition, ValueSource } from '../../definitions/definitions.ts';
 import { idField, idsField, shownNames } from '../../definitions/names.ts';
+import type { Rule } from '../../definitions/rules.ts';
 import { hasItems, referenceIn } from '../../definitions/values.ts';
 import { storedPath } from '../../replica/query/filters/fields.ts';
 import type { Relation } from '../../resolvers/manifest.ts';
@@ -68,7 +63,8 @@ function lookUp(field: Field, scope: Scope): StoredField {
 
 function idOf({ type }: Field): StoredField {
   if (!['Int', 'Float'].includes(getNamedType(type).name)) return { kind: 'property', property: '_id' };
-  const remedy = 'store number: sequence({ reserve: 20 }), and add the resolver id: ({ number }) => number';
+  const remedy =
+    'store number: sequence({ reserve: 20, read: anyone }), and add the resolver id: ({ number }) => number';
   return fault(`is a number, and would show _id, which is a text: ${remedy}`);
 }
 
@@ -88,16 +84,16 @@ function shownValueOf(field: Field, property: string, stored: FieldDefinition, s
 
 function reverseOf(field: Field, collection: string, path: readonly string[], scope: Scope): StoredField {
   const [key = '', ...below] = path;
-  const fields = scope.definitions.get(collection)?.fields ?? {};
-  const stored = fields[key];
-  invariant(stored !== undefined, 'a reference stands in a defined collection');
+  const target = scope.definitions.get(collection);
+  const stored = target?.fields[key];
+  invariant(target !== undefined && stored !== undefined, 'a reference stands in a defined collection');
   if (below.length > 0) return fault('is the reverse of a reference inside a map: give it a resolver');
   if (!canShow(field, collection, scope)) return mismatch(field, `a list of ${collection}`);
   const name = stored.renamed ?? key;
   const filter = hasItems(stored)
     ? ({ field: name, test: 'contains' } as const)
     : ({ field: idField(name), test: 'eq' } as const);
-  const order = creationOrder(fields);
+  const order = creationOrder(target);
   return { kind: 'relation', relation: { kind: 'reverse', collection, ...filter, isList: isList(field.type), order } };
 }
 
@@ -105,8 +101,10 @@ function reverseOf(field: Field, collection: string, path: readonly string[], sc
  * Apps expect rows in the order of their creation, which random ids do not give. The rows of one mutation have the same
  * time, so a sequence breaks ties. A user may not sort by a field that a rule hides.
  */
-function creationOrder(fields: FieldDefinitions): readonly string[] {
-  const readable = Object.entries(fields).filter(([, field]) => field.read === undefined);
+function creationOrder({ fields, fieldRules = [] }: CollectionDefinition): readonly string[] {
+  const admitsAll = ({ grantee, where }: Rule) => grantee.to === 'anyone' && where === undefined;
+  const hidden = fieldRules.filter(({ read }) => read && !read.some(admitsAll)).map(({ path }) => path[0]);
+  const readable = Object.entries(fields).filter(([key]) => !hidden.includes(key));
   return (['now', 'sequence'] as const).flatMap((source) => {
     const [key, field] = readable.find(([, one]) => sourceAtCreation(one) === source) ?? [];
     return field?.renamed ?? key ?? [];

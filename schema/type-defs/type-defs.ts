@@ -3,15 +3,12 @@
  * queries, sync and access rules treat them alike. Only a site with `typeDefs` loads this folder.
  */
 import {
-  type DirectiveNode,
   type DocumentNode,
   type GraphQLSchema,
   isIntrospectionType,
   isObjectType,
-  isSpecifiedDirective,
   Kind,
   validateSchema,
-  visit,
 } from 'graphql';
 import { DefinitionError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
@@ -21,8 +18,10 @@ import type { DeclaredTypes } from '../own-schema.ts';
 import { serverContexts } from '../server-context.ts';
 import { borrow, type GeneratedSchema } from './borrowed-types.ts';
 import { completed } from './completion.ts';
+import { DirectiveFunctions } from './directive-functions.ts';
+import { directiveFaults, directiveUsesIn } from './directive-uses.ts';
 import { type FieldScope, resolutionsOf } from './field-resolvers.ts';
-import { mergesName, withMerges } from './merges-directive.ts';
+import { withMerges } from './merges-directive.ts';
 import { PothosTypes } from './pothos-types.ts';
 import { ResolverMaps } from './resolver-maps.ts';
 import { documentsOf, placeOf, schemaOf } from './sdl.ts';
@@ -42,17 +41,19 @@ export function readTypeDefs(
   borrowing.mark(sdl);
   sdl.extensions = { entityKeys: subgraph.keys };
   const undecided = undecidedApi(documents, sdl, definitions);
+  const uses = directiveUsesIn(documents, sdl);
+  const ofDirectives = directiveFaults(uses, own.directives, sdl);
   const misfits = faultsOf(sdl, definitions);
-  if (misfits.length > 0) refuse([...misfits, ...undecided]);
+  if (misfits.length > 0) refuse([...misfits, ...ofDirectives, ...undecided]);
   const maps = new ResolverMaps(own, sdl, definitions);
   const faults = [...maps.faults(definitions.extend !== undefined)];
-  const scope: FieldScope = { sdl, definitions, maps, contextOf: serverContexts(issueToken), faults };
+  const directives = new DirectiveFunctions(uses, own.directives, faults);
+  const scope: FieldScope = { sdl, definitions, maps, directives, contextOf: serverContexts(issueToken), faults };
   const types = Object.values(sdl.getTypeMap()).filter((type) => !isIntrospectionType(type));
   const resolutions = resolutionsOf(types.filter(isObjectType), scope);
-  refuse([...faults, ...undecided]);
+  if (faults.length > 0 || undecided.length > 0) refuse([...faults, ...ofDirectives, ...undecided]);
   return {
-    // A plugin may implement the directives.
-    warnings: definitions.plugins ? [] : directiveWarnings(documents, sdl),
+    faults: ofDirectives,
     addTo(builder) {
       const pothos = new PothosTypes(builder, scope, resolutions);
       for (const type of types) pothos.add(type);
@@ -61,8 +62,8 @@ export function readTypeDefs(
   };
 }
 
-function refuse(faults: readonly string[]): void {
-  if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
+function refuse(faults: readonly string[]): never {
+  throw new DefinitionError(faults.join('\n'));
 }
 
 function faultsOf(sdl: GraphQLSchema, { collections }: Definitions): readonly string[] {
@@ -90,25 +91,4 @@ function undecidedApi(documents: readonly DocumentNode[], sdl: GraphQLSchema, { 
     '  api: { generated: false }  only your fields',
     '  api: { generated: true }   also the generated queries and mutations, which go around your resolvers',
   ];
-}
-
-/** Many servers keep checks in directives such as `@auth`. An app must not lose those without a word. */
-function directiveWarnings(documents: readonly DocumentNode[], sdl: GraphQLSchema): readonly string[] {
-  const firstUses = new Map<string, DirectiveNode>();
-  const Directive = (node: DirectiveNode): void => {
-    const directive = sdl.getDirective(node.name.value);
-    if (
-      directive &&
-      !isSpecifiedDirective(directive) &&
-      directive.name !== mergesName &&
-      !firstUses.has(directive.name)
-    )
-      firstUses.set(directive.name, node);
-  };
-  for (const document of documents) visit(document, { Directive });
-  return Array.from(
-    firstUses,
-    ([name, node]) =>
-      `${placeOf(node)}: @${name} has no effect: move what it checks or does to access rules or resolvers`,
-  );
 }

@@ -7,6 +7,7 @@ import { proposalOfSchema } from '../../cli/infer/sdl/proposal.ts';
 import { readSchemaFile } from '../../cli/infer/sdl/schema-files.ts';
 import { inferLimits } from '../../common/limits/commands.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
+import { noRules } from '../../definitions/rules.ts';
 import { loadSchema } from '../../schema/load-schema.ts';
 import { blocksOf } from '../guide/pages.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
@@ -32,13 +33,20 @@ async function proposed(types: string) {
   const maps = resolvers
     .map((name) => name.split('.'))
     .map(([type, field]) => `(resolvers.${type} ??= {}).${field} = () => null;`);
-  const options = `{ typeDefs: ${JSON.stringify(sdl)}, resolvers, api: { generated: false } }`;
+  const directives = /directives: \{.*?\},/.exec(notes)?.[0] ?? '';
+  const options = `{ typeDefs: ${JSON.stringify(sdl)}, resolvers, ${directives} api: { generated: false } }`;
   const served = source.replace(
     /export default .*/,
     `const resolvers = {}; ${maps.join('')} export default defineCollections(collections, ${options});`,
   );
   const definitions = await loadDefinitions(await saved('collections.ts', served));
   await loadSchema(definitions, () => {});
+  // The first step gives the collections readers, and only then does the start look at what devices would get.
+  const access = { ...noRules, read: [{ grantee: { to: 'roles', roles: ['staff'] }, where: undefined }] } as const;
+  await loadSchema(
+    { ...definitions, collections: definitions.collections.map((one) => ({ ...one, access })) },
+    () => {},
+  );
   const { collections } = definitions;
   const fields = Object.fromEntries(collections.map((one) => [one.type, one.fields]));
   return { source, collections, fields, notes, resolvers };
@@ -99,6 +107,7 @@ it('finds kinds, enums, lists and embedded objects, also in extensions', async (
     ':3: Shop.likes may be a counter',
     ':9: Mutation.setLogo(file) is a file',
     ':9: @hasRole of Mutation.setLogo is not translated',
+    "directives: { hasRole: 'ignored' }, with a function",
   ])
     expect(notes).toContain(note);
 });
@@ -139,8 +148,8 @@ it('numbers the documents of a type whose id is an Int', async () => {
     'type Ticket { id: Int! }\ntype Seat { id: Int!, number: String }',
   );
 
-  expect(source).toContain('number: sequence({ reserve: 20 })');
-  expect(source).toContain('number2: sequence({ reserve: 20 })');
+  expect(source).toContain('number: sequence({ reserve: 20, read: anyone })');
+  expect(source).toContain('number2: sequence({ reserve: 20, read: anyone })');
   expect(notes).toContain(':1: Ticket.id is a number');
   expect(resolvers).toEqual(['Query.ping', 'Ticket.id', 'Seat.id']);
 });

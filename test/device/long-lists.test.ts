@@ -16,7 +16,7 @@ const collections = {
 const typeDefs = `
   type Query { found(first: Int, offset: Int): Int, bill: Invoice }
   type Mutation { add: ID }
-  type Invoice { lines: [Line!]! }
+  type Invoice { name: String, lines: [Line!]! }
   type Line { id: ID! }`;
 const resolvers = {
   Query: {

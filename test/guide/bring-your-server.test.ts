@@ -78,3 +78,14 @@ it('a user posts and votes across an offline restart, and has one vote however m
   expect((await ann.execute(feed)).data).toEqual({ feed: { rows } });
   expect(tablet.client.status.get().refused).toHaveLength(1);
 });
+
+it('only an admin sees and raises a salary', async () => {
+  const { default: collections } = await definitionsOf('docs/guide/keep-your-checks.md');
+  await using site = await createTestSite({ collections });
+  await site.admin.execute('mutation { upsertUser(user: { _id: "cy", name: "Cy" }) { __typename } }');
+  const raise = 'mutation { raise(id: "cy", salary: 5) { salary } }';
+
+  expect((await site.user('ann', { roles: ['ADMIN'] }).execute(raise)).data).toEqual({ raise: { salary: 5 } });
+  for (const query of [raise, '{ users { salary } }'])
+    expect((await site.user('bob').execute(query)).errors).toMatchObject([{ message: 'Forbidden' }]);
+});

@@ -1,6 +1,6 @@
 /** Proposes collections for an SDL that the app will serve as its `typeDefs`. It grants no access. */
 
-import { capitalised } from '../../../definitions/names.ts';
+import { capitalised, idField, idsField } from '../../../definitions/names.ts';
 import { withoutId } from '../../client/fields.ts';
 import { isReserved, pluralOf } from '../names.ts';
 import { fieldNameIn, Namespace, unusedIn } from './namespace.ts';
@@ -20,7 +20,7 @@ const askedOfViewer = [
 ];
 const counted = /(?:count|likes|votes|views|score|points|clicks|stars|downloads|karma|stock)$/i;
 const password = /^(?:hashed_?)?password(?:_?(?:hash|digest|salt))?$/i;
-const harmlessDirectives = ['deprecated', 'specifiedBy', 'oneOf'];
+const harmlessDirectives = ['deprecated', 'specifiedBy', 'oneOf', 'merges'];
 
 /** @throws {Error} no type looks stored */
 export function plainPlan(schema: Schema, report: Report): Plan {
@@ -36,7 +36,7 @@ export function plainPlan(schema: Schema, report: Report): Plan {
   for (const [type, collection] of collections) new FieldPlanner(type, collection, links, context).plan();
   reportUnstored(context);
   for (const type of schema.types.values()) reportDirectivesAndUploads(type, report);
-  return { collections: [...collections.values()], nextSteps: nextSteps(report) };
+  return { collections: [...collections.values()], nextSteps: nextSteps(report, directivesIn(schema)) };
 }
 
 class FieldPlanner {
@@ -71,11 +71,19 @@ class FieldPlanner {
     // A collection needs a field.
     if (this.#collection.fields.size === 0)
       this.#collection.fields.set(unusedIn(this.#type, 'createdAt'), timestamp('creation'));
+    this.#openUnshown();
     if (idFieldOf(this.#type) === undefined)
       this.#context.report.hints.add(
         this.#type.node,
         `${this.#type.name} has no id, but a query fetches it: it is stored.`,
       );
+  }
+
+  /** A stored field that the type lacks needs a rule. These hold no secret: the SDL shows them under another name. */
+  #openUnshown(): void {
+    const { fields } = this.#collection;
+    const isShown = (name: string) => [name, idField(name), idsField(name)].some((one) => this.#type.fields.has(one));
+    for (const [name, field] of fields) if (!isShown(name)) fields.set(name, { ...field, read: [{ to: 'anyone' }] });
   }
 
   #planId(field: SchemaField): void {
@@ -220,8 +228,20 @@ function reportDirectivesAndUploads(type: SchemaType, report: Report): void {
   }
 }
 
-const nextSteps = ({ resolvers }: Report): readonly string[] => [
+/** The names of those that need an entry in the option `directives`. The option `federation` takes its own. */
+function directivesIn({ types }: Schema): readonly string[] {
+  const fields = [...types.values()].flatMap(fieldsOf);
+  const owners = [...types.values(), ...fields, ...fields.flatMap(({ parameters }) => parameters)];
+  const names = new Set(owners.flatMap(({ directives }) => directives.map(({ name }) => name)));
+  return [...names.difference(new Set([...harmlessDirectives, 'key', 'shareable']))];
+}
+
+const directiveStep = (names: readonly string[]): string =>
+  `Decide what becomes of each directive: directives: { ${names.map((name) => `${name}: 'ignored'`).join(', ')} }, with a function in place of 'ignored' for each check. What a check guards needs a read rule too.`;
+
+const nextSteps = ({ resolvers }: Report, directives: readonly string[]): readonly string[] => [
   'Add access rules. Once the server has sign-in, a collection without rules is only for the admin.',
   'Serve your schema: defineCollections(collections, { typeDefs, resolvers, api: { generated: false } })',
+  ...(directives.length > 0 ? [directiveStep(directives)] : []),
   `Write resolvers for: ${[...resolvers].join(', ') || 'no field'}`,
 ];

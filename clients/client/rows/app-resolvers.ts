@@ -45,6 +45,7 @@ export class AppResolvers {
     for (const [type, field] of this.#fields) {
       const described = types[type];
       if (!described || !('fields' in described) || described.shared?.[field]) continue;
+      if (described.guarded?.includes(field)) continue;
       if (described.isNamespace || (type === 'Mutation' && mutations.includes(field))) continue;
       const remedy = 'pass it to the definitions, or use shared(…) in extend, and let the user read its type';
       this.#warn(`resolvers.${type}.${field}: the server does not share this field with this user: ${remedy}`);

@@ -1,4 +1,4 @@
-/** What stops the start of a site with `typeDefs`, and what it warns of. */
+/** What stops the start of a site with `typeDefs`. */
 import { parse } from 'graphql';
 import { expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -112,24 +112,4 @@ it('takes a type that several documents declare or extend', async () => {
   const typeDefs = ['extend type Query { hi: String }', 'type Query { ho: String }', 'type Query { hu: String }', ''];
 
   expect(await load({ typeDefs, resolvers: { Query: { ...Query, ho: Query.hi, hu: Query.hi } } })).toEqual([]);
-});
-
-it('warns once of a directive that nothing runs', async () => {
-  const typeDefs =
-    'directive @auth on FIELD_DEFINITION\ntype Query { hi: String @auth @deprecated }\ntype A { a: ID @auth }';
-
-  expect(await load({ typeDefs })).toEqual([expect.stringContaining('typeDefs, line 2: @auth has no effect')]);
-});
-
-it('warns of a secret that only the SDL hides', async () => {
-  const users = (fields, options) => ({
-    users: t.collection('User', fields, { access: { read: t.anyone }, ...options }),
-  });
-  const warningsOf = (sources) => load({ typeDefs: query }, sources);
-
-  expect(await warningsOf(users({ passwordHash: t.string() }))).toEqual([
-    expect.stringContaining("each reader's device gets the field passwordHash"),
-  ]);
-  expect(await warningsOf(users({ passwordHash: t.string({ read: t.role('staff') }) }))).toEqual([]);
-  expect(await warningsOf(users({ passwordHash: t.string() }, { api: false, access: undefined }))).toEqual([]);
 });

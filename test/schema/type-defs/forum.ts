@@ -79,7 +79,7 @@ export const collections = {
   topics: t.collection(
     'Topic',
     {
-      number: t.int(),
+      number: t.int({ read: t.anyone }),
       title: t.string(),
       mood: t.enumeration('Mood', ['HAPPY', 'SAD']),
       score: t.counter(),

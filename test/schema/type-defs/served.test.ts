@@ -188,7 +188,7 @@ describe('resolvers', () => {
       get('topics', id) ? update('topics', id, { increment: { score: 1 } }) : null;
     const own = { Query: { hi: () => 'hi' }, Mutation: { vote } };
     await using site = await openForum({
-      typeDefs: 'type Topic { score: Int } type Query { hi: String } type Mutation { vote(id: ID!): Topic }',
+      typeDefs: 'extend type Topic { score: Int } type Query { hi: String } type Mutation { vote(id: ID!): Topic }',
       resolvers: own,
       serverResolvers: { Mutation: { vote: { extensions } } },
     });
@@ -358,7 +358,11 @@ describe('api: { generated: false }', () => {
 
   it.each(['scalar Upload', ''])('lets a device queue a file, and number a document offline: %j', async (scalar) => {
     const access = { read: t.signedIn, create: t.through(['add'], t.signedIn) };
-    const photos = t.collection('Photo', { number: t.sequence({ reserve: 5 }), file: t.attachment() }, { access });
+    const photos = t.collection(
+      'Photo',
+      { number: t.sequence({ reserve: 5, read: t.anyone }), file: t.attachment({ read: t.anyone }) },
+      { access },
+    );
     const own = {
       Photo: { id: ({ number }) => number, url: ({ file }, _, { fileUrl }) => fileUrl(file) },
       Query: { photo: (_, { id }, { find }) => find('photos', { where: { number: { eq: id } } })[0] },

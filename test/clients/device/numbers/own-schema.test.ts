@@ -31,7 +31,7 @@ const resolvers = {
 const list = '{ topics { id title score } }';
 
 async function openApp(reserve: number | undefined) {
-  const fields = { title: string(), number: sequence({ reserve }), score: counter() };
+  const fields = { title: string(), number: sequence({ reserve, read: anyone }), score: counter() };
   const access = { read: anyone, create: through(['post'], signedIn), update: through(['vote'], signedIn) };
   const topics = collection('Topic', fields, { access });
   const collections = defineCollections({ topics }, { typeDefs, resolvers, api: { generated: false } });

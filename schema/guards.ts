@@ -1,0 +1,56 @@
+/** A guard is a directive of `typeDefs` to which the option `directives` gives a function. */
+import type { GraphQLField, GraphQLObjectType } from 'graphql';
+import type { Grantee } from '../definitions/rules.ts';
+import type { Sharing } from '../resolvers/manifest.ts';
+
+export interface Guard {
+  readonly name: string;
+  readonly args: Readonly<Record<string, unknown>>;
+  /** Such as `Query.users`, or `User` if the directive stands on a type. */
+  readonly owner: string;
+}
+
+interface Guarded {
+  /** The outermost first. */
+  readonly guards: readonly Guard[];
+  /** How a device would resolve the field without them. */
+  readonly sharing: Sharing | undefined;
+}
+
+declare module 'graphql' {
+  interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
+    guarded?: Guarded | undefined;
+  }
+  interface GraphQLObjectTypeExtensions<_TSource, _TContext> {
+    guards?: readonly Guard[] | undefined;
+  }
+}
+
+export const guardsOfField = <Context>({ extensions }: GraphQLField<unknown, Context>): readonly Guard[] =>
+  extensions.guarded?.guards ?? [];
+
+/** Only the types of collections have them. */
+export const guardsOfType = ({ extensions }: GraphQLObjectType): readonly Guard[] => extensions.guards ?? [];
+
+export const guardInWords = ({ name, owner }: Guard): string => `@${name} of ${owner}`;
+
+/**
+ * Only its function knows whom a guard admits. Its arguments give a hint: names among them are most likely roles,
+ * except `USER`, by which many schemas mean anybody who has signed in.
+ */
+function rolesNamedBy({ args }: Guard): readonly string[] {
+  const texts = Object.values(args)
+    .flat()
+    .filter((value) => typeof value === 'string');
+  return texts.some((text) => /^user$/i.test(text)) ? [] : texts.filter((text) => /^[a-z][\w:.-]*$/i.test(text));
+}
+
+/** The text of the rule that most likely admits the same users. */
+export function likelyRuleOf(guard: Guard): string {
+  const roles = rolesNamedBy(guard).map((role) => `'${role}'`);
+  return roles.length === 0 ? 'signedIn' : `role(${roles.join(', ')})`;
+}
+
+/** Whether a rule most likely admits users whom the guard refuses. */
+export const admitsMore = ({ to }: Grantee, guard: Guard): boolean =>
+  to === 'anyone' || (to === 'signedIn' && rolesNamedBy(guard).length > 0);
