@@ -24,6 +24,7 @@ import { Reads } from './reads.ts';
 import { holeError, NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
 import { RowNumbers } from './row-numbers.ts';
+import { type NamedValue, namedValuesIn, secretsIn } from './secrets.ts';
 import { EffectNotes } from './shown-effects.ts';
 import type { Effect, Replaced } from './store.ts';
 import { LocalWriter } from './writer.ts';
@@ -79,6 +80,8 @@ export class MutationRun implements SharedTransaction {
     const direct = this.#steps.find(({ work }) => work.kind === 'server');
     if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.field.name}`)) };
     const outcome = this.#outcome();
+    const secret = this.#secretBeyondRows();
+    if (secret) return { kind: 'direct', result: notSynced(needsServer(`a mutation with the secret ${secret.name}`)) };
     const creates = this.#writer.created.map(keyOf);
     const { rows } = this.#writer.shownRows;
     // The user has seen no effect of a mutation that fails on the device.
@@ -142,6 +145,27 @@ export class MutationRun implements SharedTransaction {
     checkDocumentCount(ids.length);
     this.#matched.set(this.#device.responseKey, ids);
     return yield* run(writer, ids);
+  }
+
+  /**
+   * The queue and the list of refusals outlast a sign-out, so a mutation with a password must not enter them. A value
+   * that a shared resolver writes into a row is the app's data, which the device stores anyway.
+   */
+  #secretBeyondRows(): NamedValue | undefined {
+    for (const step of this.#steps) {
+      const secrets = step.work.kind === 'custom' ? secretsIn(step.field.args) : [];
+      const secret = secrets.find(({ value }) => isGuess(step) || !this.#hasWritten(value));
+      if (secret) return secret;
+    }
+    return undefined;
+  }
+
+  #hasWritten(value: NamedValue['value']): boolean {
+    let isWritten = false;
+    this.#writer.writes.each((_collection, _id, row) => {
+      isWritten ||= [...namedValuesIn(row?.fields)].some((written) => written.value === value);
+    });
+    return isWritten;
   }
 
   #isOpenEnded({ kind }: Trial): boolean {
