@@ -8,7 +8,6 @@ import {
   type OperationResultSource,
 } from '@urql/core';
 import { fromValue, lazy, map, merge, mergeMap, onEnd, pipe, type Source, subscribe } from 'wonka';
-import { isDevelopment } from '../connection/development.ts';
 
 /** By the `extensions` of each blank result, which Graphcache passes on as they are: waits until the blank is over. */
 const waitsByMark = new WeakMap<object, () => Promise<void>>();
@@ -101,18 +100,6 @@ function withoutFormerData(operation: Operation, results: Results, former: Forme
   const listen: Results['subscribe'] = (listener) => pipe(source, subscribe(listener));
   const then: Results['then'] = (resolve, reject) => toPromise().then(resolve, reject);
   return Object.assign(source, { toPromise, subscribe: listen, then });
-}
-
-/** An app that takes the advice has a new urql `Client` for each user, so the device client's connection is noted. */
-const warnedConnections = new WeakSet<object>();
-
-/** Graphcache has no reset, and its results do not say for whom their entities were written. */
-export function warnOfGraphcache(connection: object): void {
-  if (warnedConnections.has(connection) || !isDevelopment()) return;
-  warnedConnections.add(connection);
-  const problem = "Graphcache keeps the former user's data, which cache-only reads and merged pages can show";
-  const remedy = 'Unless you do so already, make a new urql Client with a new cacheExchange for each user';
-  console.warn(`Tideline: the user has changed, but ${problem}. ${remedy}.`);
 }
 
 /**

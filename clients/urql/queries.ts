@@ -10,9 +10,10 @@ import { beyondLimit } from '../libraries/left-queries.ts';
 import { Page, type Request } from '../libraries/page.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
-import { markBlank, warnOfGraphcache } from './between-users.ts';
+import { markBlank } from './between-users.ts';
 import { type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
+import { GraphcacheContents } from './graphcache-contents.ts';
 import { cachedWhileOffline, keepAddedRows, keepCachedRows } from './open-lists.ts';
 import { requestOf, resultOf } from './operations.ts';
 import { Query } from './query.ts';
@@ -27,6 +28,7 @@ export class Queries {
   readonly #watched = new Set<Query>();
   readonly #rewriteLater: (result: Result) => Promise<void>;
   #cache: CacheKind = 'none';
+  readonly #graphcache = new GraphcacheContents();
   readonly #departures = makeSubject<void>();
   readonly departures: Source<void> = this.#departures.source;
   #userChanges = 0;
@@ -46,7 +48,7 @@ export class Queries {
     return this.#queriesByKey.get(key)?.isMounted === true;
   }
 
-  /** V25. Whether the app's cache may have a former user's data for a query. No exchange can empty that cache. */
+  /** V25. Whether the app's cache may have a former user's data for a query. */
   isCacheOutdated(key: number): boolean {
     if (this.#cache === 'none') return false;
     if (this.#client.connection.glance() === 'other') return true;
@@ -54,11 +56,25 @@ export class Queries {
   }
 
   /**
-   * Whether the cache certainly has only a previous user's data for a query (V25). Graphcache may answer from the
-   * current user's other queries, so it is never certain there.
+   * Whether the cache has only a previous user's data for a query (V25). Graphcache is emptied once the client has
+   * noticed the change, and may then answer from the present user's other queries.
    */
   hasOnlyFormerData(key: number): boolean {
-    return this.#cache === 'document' && this.isCacheOutdated(key);
+    return this.#cache === 'normalized' ? this.#client.connection.glance() === 'other' : this.isCacheOutdated(key);
+  }
+
+  /** @returns a function that gives urql the result of a mutation or an event of a subscription, which begins now */
+  emitterFor(operation: Operation): (result: OperationResult) => void {
+    const begunAt = this.#userChanges;
+    return (result) => {
+      const isCached = cacheBefore(operation) === 'normalized';
+      // A subscription goes on for the next user, but a mutation's result belongs to the user who has made it.
+      const isFormer = operation.kind === 'mutation' && begunAt !== this.#userChanges && this.#hasFormerUser;
+      const contents = isFormer ? new GraphcacheContents() : this.#graphcache;
+      if (isCached) contents.note(operation, result.data);
+      this.#emit(result);
+      if (isFormer) this.#erase(contents);
+    };
   }
 
   run(operation: Operation): void {
@@ -263,6 +279,7 @@ export class Queries {
     const isOutdated = () => madeAt !== this.#userChanges || connection.glance() === 'other';
     // Rows may share an object, such as their author. Graphcache would then give them the same author for good.
     const data = this.#cache === 'normalized' ? shown.data && JSON.parse(JSON.stringify(shown.data)) : shown.data;
+    if (this.#cache === 'normalized') this.#graphcache.note(query.operation, shown.data);
     const told = { ...resultOf(query.operation, { ...shown, data }), stale: query.isAsked };
     this.#emit(query.suspends ? expiring(told, isOutdated, () => this.#renewed(query)) : told);
   }
@@ -288,7 +305,6 @@ export class Queries {
     const answered = [...this.#watched].filter(({ page, known }) => page.result ?? known);
     this.#userChanges += 1;
     this.#hasFormerUser ||= wasKnown;
-    if (wasKnown && this.#cache === 'normalized') warnOfGraphcache(this.#client.connection);
     this.#forget();
     if (wasKnown) this.#departures.next();
     for (const query of answered) {
@@ -307,5 +323,10 @@ export class Queries {
       query.growing.clear();
       query.endList();
     }
+    this.#erase(this.#graphcache);
+  }
+
+  #erase(contents: GraphcacheContents): void {
+    for (const erasure of contents.takeErasures()) guarded(() => this.#emit(erasure));
   }
 }

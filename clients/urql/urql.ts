@@ -37,21 +37,23 @@ export function tidelineExchange(client: OperationClient): Exchange {
     async function mutate(operation: Operation): Promise<void> {
       const { document, variables, options } = requestOf(operation);
       const correct = queries.beforeUpdate();
+      const emit = queries.emitterFor(operation);
       const headers = headersOf(operation);
       const source = sourceFor(client, variables);
       const result = await source.execute(document, variables, { ...options, headers });
       checkHeaders(headers, source === client && result.extensions.id === undefined);
-      results.next(resultOf(operation, asSuccess(queries.filled(withMissingAsHoles(result)))));
+      emit(resultOf(operation, asSuccess(queries.filled(withMissingAsHoles(result)))));
       correct(result);
     }
 
     function subscribe(operation: Operation): void {
       const { document, variables, options } = requestOf(operation);
+      const emit = queries.emitterFor(operation);
       let errors: Result['errors'];
       const take = (result: Result) => {
         const correct = queries.beforeUpdate();
         errors = result.errors;
-        results.next(resultOf(operation, result));
+        emit(resultOf(operation, result));
         correct(result);
       };
       const onEnd = () => results.next({ ...resultOf(operation, { errors }), hasNext: false });

@@ -246,34 +246,17 @@ describe.each(['replaced', 'document', 'normalized'])("what urql's %s cache keep
   });
   beforeEach(openWorld);
 
-  const isGraphcache = cache === 'normalized';
-
-  it('is the subject of one warning, if it is Graphcache', async () => {
-    const { changeTo, warn } = await openAsAnn(program, ['list'], 'cache-first');
-    const warnings = () => warn.mock.calls.filter(([text]) => String(text).includes('new urql Client'));
-    expect(warnings()).toEqual([]);
-
+  it.each(['list', 'awaited'])("does not show in the next user's cache-only read (%s)", async (view) => {
+    const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
+    app.unmount('list');
+    await settled();
     await changeTo('bob');
-    expect(warnings()).toHaveLength(Number(isGraphcache));
 
-    await changeTo('ann');
-    expect(warnings()).toHaveLength(Number(isGraphcache));
+    mountWith(view, 'cache-only');
+    await pass(10_000);
+
+    expect(viewsThat(app, (frames) => frames.some(isOfAnn))).toEqual([]);
   });
-
-  it.each(['list', 'awaited'])(
-    "shows in the next user's cache-only read (%s), only if it is Graphcache",
-    async (view) => {
-      const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
-      app.unmount('list');
-      await settled();
-      await changeTo('bob');
-
-      mountWith(view, 'cache-only');
-      await pass(10_000);
-
-      expect(viewsThat(app, (frames) => frames.some(isOfAnn))).toEqual(isGraphcache ? [view] : []);
-    },
-  );
 
   it('leaves a cache-only hook that stays mounted', async () => {
     const { app, mountWith, changeTo } = await openAsAnn(program, ['list'], 'cache-first');
@@ -302,9 +285,9 @@ describe.each(['replaced', 'document', 'normalized'])("what urql's %s cache keep
     expect(ranksOf(app.takeFrames().get('list')?.at(-1))).toEqual([bobsRank]);
   });
 
-  if (!isGraphcache) return;
+  if (cache !== 'normalized') return;
 
-  it("shows in the next user's merged pages", async () => {
+  it("does not show in the next user's merged pages", async () => {
     const { app, mount, changeTo } = await openAsAnn(program, ['merged'], 'cache-first');
     app.act('merged', 'more');
     await settled();
@@ -315,6 +298,6 @@ describe.each(['replaced', 'document', 'normalized'])("what urql's %s cache keep
     mount('merged');
     await pass(10_000);
 
-    expect(ranksOf(app.takeFrames().get('merged')?.at(-1))).toEqual([bobsRank, 7, 6, 5]);
+    expect(ranksOf(app.takeFrames().get('merged')?.at(-1))).toEqual([bobsRank]);
   });
 });
