@@ -40,7 +40,7 @@ export async function createTestSite<Collections extends CollectionSources>(
   try {
     const server = new Server(options, folder, clock);
     await server.start(options.collections);
-    return siteOf(server, clock, remove, options.settings?.jwtSubjectClaim);
+    return siteOf(server, clock, remove);
   } catch (error) {
     clock.clear();
     await remove();
@@ -48,12 +48,7 @@ export async function createTestSite<Collections extends CollectionSources>(
   }
 }
 
-function siteOf<Collections>(
-  server: Server,
-  clock: Clock,
-  remove: () => Promise<void>,
-  subjectClaim: string | undefined,
-): TestSite<Collections> {
+function siteOf<Collections>(server: Server, clock: Clock, remove: () => Promise<void>): TestSite<Collections> {
   const devices: Pick<Device<unknown>, 'isOnline' | 'synced' | 'clockJumped' | 'close'>[] = [];
   const newLine = () => new Line(() => server.tideline);
   const line = newLine();
@@ -80,7 +75,7 @@ function siteOf<Collections>(
       async device<Shown>(options: DeviceOptions<Shown> = {}) {
         const accessToken = await token;
         if (closing) throw notRunning();
-        const device = new Device({ subjectClaim, ...options }, accessToken, newLine(), clock);
+        const device = new Device(options, accessToken, newLine(), clock);
         devices.push(device);
         await device.synced().catch((error: unknown) => device.close().then(() => Promise.reject(error)));
         return device;

@@ -38,6 +38,7 @@ import { clearUser } from './storage/user-storage.ts';
 import { CookieUser } from './users/cookie-user.ts';
 import { type PassCode, PassGate } from './users/pass-gate.ts';
 import { mayHaveUnsent } from './users/session-errors.ts';
+import { storedSubjectClaims } from './users/stored-subject-claims.ts';
 
 type Options = Omit<ClientOptions, 'sync' | 'url' | keyof ResolverOptions> &
   ConnectionOptions &
@@ -87,7 +88,9 @@ export class DeviceClient {
     this.#gate = gate;
     this.#cookieUser = given.accessToken ? undefined : new CookieUser(gate, monitor);
     const passGate = new PassGate(given);
-    const connection = new BaseConnection({ ...given, ...passGate.options }, chunk, this.#cookieUser, passGate);
+    const subjectClaims = storedSubjectClaims(gate, monitor, () => this.#closing !== undefined);
+    const connectionOptions = { ...given, ...passGate.options };
+    const connection = new BaseConnection(connectionOptions, chunk, this.#cookieUser, passGate, subjectClaims);
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
     this.connection = connection;

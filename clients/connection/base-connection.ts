@@ -4,6 +4,7 @@
  * user who made it.
  */
 
+import { handled } from '../../common/handled.ts';
 import { lineLimits } from '../../common/limits/lines.ts';
 import { addressOf } from './address.ts';
 import type { BulkParts } from './bulk.ts';
@@ -43,6 +44,7 @@ import type { SiteRouting } from './site-routing.ts';
 import { type SyncStatus, statusOf } from './status.ts';
 import type { Store } from './store.ts';
 import { type FollowOptions, type Patient, type SocketCode, Subscriptions } from './subscriptions.ts';
+import { localSubjectClaims, TokenUsers } from './token-users.ts';
 import { type Glance, isSomebody, type Listener, longestLook, nobody, type User, Users } from './users.ts';
 import type { Expectation, Watchdog } from './watchdog.ts';
 
@@ -57,7 +59,7 @@ export interface ConnectionOptions {
    * adapter runs, to notice another user.
    */
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
-  /** The server's `JWT_SUBJECT_CLAIM`, such as `user.id`. With it, the client tells its users apart offline too. */
+  /** The claim with the user's id, such as `sub`. The client learns it from the server, so this only saves a request. */
   readonly subjectClaim?: string | undefined;
   /** Replaces the platform's WebSocket. Without either, live queries use HTTP. */
   readonly webSocketImpl?: unknown;
@@ -114,7 +116,13 @@ export class BaseConnection {
   readonly #subscriptions: Subscriptions;
   #lifetime = new AbortController();
 
-  constructor(options: ConnectionOptions, socketCode: SocketCode, cookies?: CookieFollower, passPort?: PassPort) {
+  constructor(
+    options: ConnectionOptions,
+    socketCode: SocketCode,
+    cookies?: CookieFollower,
+    passPort?: PassPort,
+    subjectClaims = localSubjectClaims(options.url),
+  ) {
     const numbered = namingProtocol((url, init) => (options.fetch ?? fetch)(url, init));
     const send: Fetch = (url, init) => numbered(url, markVisitor(url, init));
     this.fetch = cookies?.watching(send) ?? send;
@@ -123,8 +131,12 @@ export class BaseConnection {
     this.#endpoint = new Endpoint(options.url, () => this.#users.latest?.accessToken, this.#reachability, this.fetch);
     this.#users = new Users({
       accessToken: options.accessToken ?? cookies?.token,
-      subjectClaim: options.subjectClaim,
-      identify: (accessToken) => this.#endpoint.identify(accessToken),
+      tokens: new TokenUsers({
+        subjectClaim: options.subjectClaim,
+        store: subjectClaims,
+        identify: (accessToken) => this.#endpoint.identify(accessToken),
+        learned: () => void handled(this.#users.look()),
+      }),
       changed: () => {
         this.#rateLimit.lift();
         this.#subscriptions.closeSocket();
@@ -219,7 +231,7 @@ export class BaseConnection {
   /**
    * Like `request`, for the API without GraphQL.
    * @param path relative to the GraphQL endpoint, such as `api/v1/store/write`
-   * @param json the body, or a function that makes it for each attempt
+   * @param json the body, or a function that makes it for each attempt, once that has its access token
    */
   async post<Data>(path: string, json: object | (() => object), options: RequestOptions = {}): Promise<Answer<Data>> {
     const { idempotencyKey = newKey(), signal, member, waiting, ready, failed, isPrompt, mostMilliseconds } = options;
@@ -243,7 +255,6 @@ export class BaseConnection {
       const wanted = ready ? await ready() : options.token;
       const token = wanted === lost ? undefined : wanted;
       throwIfAborted(signal);
-      const body = fixed ?? textOf(typeof json === 'function' ? json() : json);
       const address = this.#endpoint.address;
       const url = addressOf(path, address.href);
       let isSent = false;
@@ -259,6 +270,7 @@ export class BaseConnection {
         if (signedIn.user !== nobody) user ??= signedIn.user;
         if (user === undefined || user === nobody || user === signedIn.user) {
           const accessToken = user === nobody ? undefined : signedIn.accessToken;
+          const body = fixed ?? textOf(typeof json === 'function' ? json() : json);
           const since = options.idempotencySince?.();
           const headers = {
             ...options.headers,
@@ -312,6 +324,7 @@ export class BaseConnection {
     this.watchdog.alive();
     if (this.status.get().isConnected) return;
     this.#subscriptions.hurry();
+    this.#users.tokens.confirm(this.#users.latest?.accessToken);
     if (former !== this.#answeredAt) endPauses();
   }
 

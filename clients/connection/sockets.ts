@@ -6,7 +6,8 @@ import type { PassPort } from './pass-port.ts';
 import { endPauses } from './pause.ts';
 import type { Reachability } from './reachability.ts';
 import { Socket } from './socket.ts';
-import { claimsOf, type Users } from './users.ts';
+import { claimsOf } from './token-claims.ts';
+import type { Users } from './users.ts';
 import { Dialer, type DialerOptions } from './wires/dialer.ts';
 
 export interface SocketsOptions extends DialerOptions {

@@ -1,10 +1,9 @@
 /** Who is signed in. An app only gives tokens, and does not say when its user changes. */
-import { isCookieAuthorization, subjectIn } from '../../common/cookie-user.ts';
 import { handled } from '../../common/handled.ts';
-import { memoized } from '../../common/memoized.ts';
-import { textOfBase64Url } from '../../common/utf8.ts';
 import { raise } from './request-error.ts';
 import { anySignal } from './signals.ts';
+import { claimsOf } from './token-claims.ts';
+import type { TokenUsers } from './token-users.ts';
 
 /** `subject ` and a token's subject; `token` if it has none, like the admin's; or `nobody`. Browsers store it. */
 export type User = string;
@@ -44,9 +43,7 @@ export type Listener = (user: User, former: User | undefined) => void;
 
 export interface UsersOptions {
   readonly accessToken: (() => string | undefined | Promise<string | undefined>) | undefined;
-  readonly subjectClaim?: string | undefined;
-  /** Asks the server whose token this is. */
-  identify(accessToken: string): Promise<User>;
+  readonly tokens: TokenUsers;
   /** Called before the listeners. */
   changed(): void;
   /** Two looks in a row have found these claims. Claims that are new at each look would reopen sockets for ever. */
@@ -63,6 +60,7 @@ export class Users {
   /** A look was given up, and none has been quick since. */
   isStalled = false;
   lastSignedIn: User | undefined;
+  readonly tokens: TokenUsers;
   readonly #options: UsersOptions;
   /** Each with the user whom it was told last. */
   readonly #listeners = new Map<Listener, User | undefined>();
@@ -73,12 +71,12 @@ export class Users {
   #isAsync = false;
   #begun = 0;
   #ended = 0;
-  #asked: { readonly accessToken: string; readonly user: Promise<User> } | undefined;
   #renewed = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(options: UsersOptions) {
     this.#options = options;
+    this.tokens = options.tokens;
   }
 
   get latest(): SignedIn | undefined {
@@ -94,7 +92,7 @@ export class Users {
     return (await this.#call()) || undefined;
   }
 
-  /** @throws what `accessToken` and `identify` throw */
+  /** @throws what `accessToken` and `TokenUsers.find` throw */
   async look(): Promise<SignedIn> {
     return await this.#saw(this.#begin(), await this.token());
   }
@@ -143,7 +141,7 @@ export class Users {
         void handled(token);
         return 'unknown';
       }
-      const user = token === undefined ? nobody : this.userIn(token);
+      const user = token === undefined ? nobody : this.tokens.userIn(token);
       if (user === undefined) return 'unknown';
       if (user === latest.user) return 'same';
       void handled(this.look());
@@ -151,6 +149,18 @@ export class Users {
     } catch {
       return 'unknown';
     }
+  }
+
+  /** The app's token, as far as it can be told without waiting. */
+  presentToken(): string | undefined {
+    try {
+      const token = this.#isAsync ? this.#latest?.accessToken : this.#call();
+      if (typeof token !== 'object' || token === null) return token || undefined;
+      void handled(token);
+    } catch {
+      // The last token stays in use.
+    }
+    return this.#latest?.accessToken;
   }
 
   /** Calls the listener after the next look, and with each new user, until the signal ends. */
@@ -178,7 +188,8 @@ export class Users {
   }
 
   async #saw({ number, begunAt }: Look, accessToken: string | undefined): Promise<SignedIn> {
-    const user = accessToken === undefined ? nobody : (this.userIn(accessToken) ?? (await this.#ask(accessToken)));
+    const user =
+      accessToken === undefined ? nobody : (this.tokens.userIn(accessToken) ?? (await this.tokens.find(accessToken)));
     if (number < this.#ended) return { accessToken, user };
     const former = this.#latest;
     this.#ended = number;
@@ -196,26 +207,6 @@ export class Users {
     }
     for (const take of this.#waiting) take({ accessToken, user });
     return { accessToken, user };
-  }
-
-  /** The user that a JSON Web Token or a cookie's stand-in names. @returns undefined for other tokens */
-  userIn(accessToken: string): User | undefined {
-    if (isCookieAuthorization(accessToken)) return userOf(subjectIn(accessToken));
-    const { subjectClaim } = this.#options;
-    const subject = claimIn(payloadOf(accessToken), subjectClaim ?? 'sub');
-    // A larger number has lost digits, so only the server can tell its user.
-    if (subjectClaim && Number.isSafeInteger(subject)) return userOf(String(subject));
-    return typeof subject === 'string' ? userOf(subject) : undefined;
-  }
-
-  #ask(accessToken: string): Promise<User> {
-    if (this.#asked?.accessToken === accessToken) return this.#asked.user;
-    const asked = { accessToken, user: this.#options.identify(accessToken) };
-    this.#asked = asked;
-    asked.user.catch(() => {
-      if (this.#asked === asked) this.#asked = undefined;
-    });
-    return asked.user;
   }
 
   #wake(): void {
@@ -242,7 +233,7 @@ export class Users {
     try {
       accessToken = await this.token();
       // The server is asked about a token once.
-      const isPlain = accessToken === undefined || this.userIn(accessToken) !== undefined;
+      const isPlain = accessToken === undefined || this.tokens.userIn(accessToken) !== undefined;
       if (isPlain || accessToken !== known || accessToken === this.#latest?.accessToken)
         await this.#saw(look, accessToken);
     } catch {
@@ -252,38 +243,5 @@ export class Users {
     // A synchronous function only seems slow, on a busy machine.
     const spent = this.#isAsync ? performance.now() - look.begunAt : 0;
     if (this.#timer === timer) this.#watch(Math.max(spent * looks.factor, looks.least), accessToken);
-  }
-}
-
-/** @param name of a claim, which may be a URL, or the names of nested claims with dots between them */
-const claimIn = (payload: Payload | undefined, name: string): unknown =>
-  payload?.[name] ?? name.split('.').reduce<unknown>((claims, key) => Object(claims)[key], payload);
-
-/** What decides the rights of a token. A mere renewal does not change it, unless the token is opaque. */
-export function claimsOf(accessToken: string | undefined): string | undefined {
-  const payload = accessToken && payloadOf(accessToken);
-  return payload ? lastingClaimsIn(payload) : accessToken;
-}
-
-type Payload = Readonly<Record<string, unknown>>;
-
-const lastingClaimsIn = memoized((payload: Payload) => JSON.stringify({ ...payload, exp: 0, iat: 0, nbf: 0, jti: 0 }));
-
-/** Each call of a client looks at the token, which seldom changes. */
-let lastRead: { readonly accessToken: string; readonly payload: Payload | undefined } | undefined;
-
-function payloadOf(accessToken: string): Payload | undefined {
-  if (lastRead?.accessToken !== accessToken) lastRead = { accessToken, payload: decodePayload(accessToken) };
-  return lastRead.payload;
-}
-
-/** Of a JSON Web Token. The server checks the signature. */
-function decodePayload(accessToken: string): Payload | undefined {
-  const [, payload = '', ...rest] = accessToken.split('.');
-  if (rest.length !== 1) return undefined;
-  try {
-    return Object(JSON.parse(textOfBase64Url(payload)));
-  } catch {
-    return undefined;
   }
 }

@@ -6,7 +6,14 @@ import type { FileEntry } from '../files/file-entries.ts';
 import type { Entries } from '../storage/storage.ts';
 
 /** The beginnings of all names. */
-export const clientPrefixes: readonly string[] = ['1 ', 'device ', 'last user', 'absent user', 'takes cookies'];
+export const clientPrefixes: readonly string[] = [
+  '1 ',
+  'device ',
+  'last user',
+  'absent user',
+  'takes cookies',
+  'subject claims',
+];
 
 const userPart = /^1 "(?:[^"\\]|\\.)*" /;
 

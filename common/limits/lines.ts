@@ -28,8 +28,15 @@ export const lineLimits = {
   overdueMilliseconds: 30_000,
   /** A mutation is refused as blocked no sooner, so that a proxy's passing fault can end. */
   blockedMilliseconds: 20_000,
-  /** How long a device waits for the server to say whose cookie it has: some round trips on a poor network. */
+  /** A new device waits so long to learn which claim names its user. A page waits two seconds for its user. */
+  subjectMilliseconds: 1_500,
+  /** How long a visitor's device waits for the server to say whose cookie it has: some round trips on a poor network. */
   cookieUserMilliseconds: 3_000,
+  /**
+   * A device that has a user waits longer, because the cookie may be another's by now. Only a server that is silent for
+   * so long counts as absent. It is below `cookieRetryMilliseconds`, after which the question is replaced.
+   */
+  absentServerMilliseconds: 14_000,
   /**
    * If the server has not said whose cookie it is, the device asks again after this time, because an idle tab makes no
    * other request.

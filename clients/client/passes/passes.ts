@@ -117,7 +117,7 @@ export class Passes {
 
   #userOf(token: string): User | undefined {
     const { users } = this.#options.connection.bulkParts;
-    return users.userIn(token) ?? (users.latest?.accessToken === token ? users.latest.user : undefined);
+    return users.tokens.userIn(token) ?? (users.latest?.accessToken === token ? users.latest.user : undefined);
   }
 
   #passFor(token: string): string | undefined {

@@ -4,7 +4,7 @@
  * A pass is renewed early in its life, so that it has nearly all of it left when an outage begins.
  */
 import { passLimits } from '../../../common/limits/passes.ts';
-import { claimsOf } from '../../connection/users.ts';
+import { claimsOf } from '../../connection/token-claims.ts';
 import type { PassOutcome } from './hub-questions.ts';
 
 interface Attempt {

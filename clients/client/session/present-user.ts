@@ -143,7 +143,11 @@ export class PresentUser {
 
   async #first(user: User | undefined, cause: unknown): Promise<UserClient> {
     const { connection, storage, monitor } = this.#parts;
-    const likely = user ?? (await likelyUser(connection, () => monitor.unlessHanging(onlyUserOf(storage))));
+    const storedUser = async () => {
+      const only = await monitor.unlessHanging(onlyUserOf(storage));
+      return only !== undefined && connection.bulkParts.users.tokens.mayBe(only) ? only : undefined;
+    };
+    const likely = user ?? (await likelyUser(connection, storedUser));
     if (this.client === undefined) this.#switchTo(likely);
     if (this.client) return this.client;
     const error = unknownUser(cause);

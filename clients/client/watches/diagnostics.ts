@@ -49,9 +49,6 @@ function reasonsOf(
   return [...new Set([verdict === 'loading' ? 'autoSync is still loading its rows' : verdict.message, ...reasons])];
 }
 
-export const otherSubject =
-  "the server finds another user's id in the token than this client: pass its JWT_SUBJECT_CLAIM as the option subjectClaim";
-
 export const unreadableHint = (collection: string): string =>
   `no read rule of ${collection} applies to this user, so it syncs as empty: ` +
   'sign in, or give the collection access.read';

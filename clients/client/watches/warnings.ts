@@ -5,7 +5,6 @@
 
 import type { MaybePromise } from '../../../replica/environment/turns.ts';
 import { isDevelopment } from '../../connection/development.ts';
-import { userOf } from '../../connection/users.ts';
 import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import type { ReadSession } from './device.ts';
@@ -57,15 +56,7 @@ export class Warnings {
     void this.#warn(subjectOf(request), ({ mutationWarning }) => mutationWarning(this.#session, tried));
   }
 
-  /** A client that reads another claim than the server may take two users for one. */
-  #checkUser(): void {
-    const { store, link } = this.#session;
-    const subject = store.copy.manifest?.manifest.subject;
-    if (subject && userOf(subject) !== link.user) void this.#warn('subjectClaim', ({ otherSubject }) => otherSubject);
-  }
-
   checkScopes(): void {
-    this.#checkUser();
     const { copy } = this.#session.store;
     for (const name of (this.#isOn && copy.manifest?.manifest.unreadable) || [])
       if (copy.scopes.some(({ collection }) => collection === name))

@@ -1,7 +1,7 @@
 /** The tokens and clients of an existing app: JWT_SUBJECT_CLAIM and JWT_BEARER_OPTIONAL. */
 import { createClient } from 'graphql-ws';
 import { CompactSign, decodeJwt } from 'jose';
-import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { claim, collection, defineCollections, signedIn, string } from '../../../definitions/language.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
@@ -235,14 +235,7 @@ describe('a test site', () => {
   const sync = [{ collection: 'notes' }] as const;
   const openTestSite = () => createTestSite({ collections, settings: { jwtSubjectClaim: 'user.id' } });
 
-  function warnings() {
-    const warn = vi.spyOn(console, 'warn').mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    return warn.mock.calls;
-  }
-
-  it('gives its users and their devices the claim', async () => {
-    const warned = warnings();
+  it('gives its users the claim, which their devices learn', async () => {
     await using site = await openTestSite();
     const device = await site.user('7').device({ sync });
 
@@ -250,15 +243,5 @@ describe('a test site', () => {
     await device.synced();
 
     expect((await site.admin.execute(owners)).data).toEqual({ notes: { nodes: [{ owner: '7' }] } });
-    expect(warned).toEqual([]);
-  });
-
-  it('shows the warning of a device that reads another claim than the server', async () => {
-    const warned = warnings();
-    await using site = await openTestSite();
-
-    await site.user('7', { claims: { team: 'red' } }).device({ sync, subjectClaim: 'team' });
-
-    await expect.poll(() => warned).toEqual([[expect.stringContaining('as the option subjectClaim')]]);
   });
 });
