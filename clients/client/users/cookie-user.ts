@@ -146,12 +146,14 @@ export class CookieUser implements CookieFollower {
     await this.#monitor.unlessHanging(stored.catch(() => this.#storeAgain.schedule()));
   }
 
-  /** Resolves after a limited time. An answer that comes later is still taken. */
+  /** Resolves with the answer, with a failure, or after a limited time. An answer that comes later is still taken. */
   #ask(): Promise<void> {
     this.#question.abort();
     this.#question = new AbortController();
+    const { cookieUserMilliseconds, absentServerMilliseconds } = lineLimits;
+    const patience = this.#cookieUser === noCookieUser ? cookieUserMilliseconds : absentServerMilliseconds;
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, lineLimits.cookieUserMilliseconds);
+      const timer = setTimeout(resolve, patience);
       const end = () => {
         clearTimeout(timer);
         resolve();

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Fetch } from '../../../clients/connection/http.ts';
 import { visitorHeader } from '../../../common/cookie-user.ts';
+import { lineLimits } from '../../../common/limits/lines.ts';
 import { scaled, seed } from '../../seed.ts';
 import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { World } from '../../world/world.ts';
@@ -73,7 +74,8 @@ describe.each([
     device.line[fault]();
 
     const { client, shown } = openTab();
-    await world.within(3_500, client.execute(addNote, { text: 'offline' }, { waitFor: 'device' }));
+    const patience = fault === 'cut' ? 500 : lineLimits.absentServerMilliseconds + 500;
+    await world.within(patience, client.execute(addNote, { text: 'offline' }, { waitFor: 'device' }));
     await world.pass(100);
     expect(shown.at(-1)).toEqual(['of bob', 'offline by bob']);
     device.goOnline();
@@ -81,17 +83,17 @@ describe.each([
     expect(await added()).toEqual(['offline by bob']);
   });
 
-  it('shows nothing of the former user at a start on a slow line', async () => {
+  it.each([400, 2_000, 4_000])('shows nothing of the former user at a start with %i ms each way', async (delay) => {
     await using world = await World.open();
     const { openTab, device, sessions } = await open(world);
     const first = openTab();
     await first.client.synced();
     first.kill();
     device.cookie = sessions.signIn('bob');
-    device.line.delay(400);
+    device.line.delay(delay);
 
     const { shown } = openTab();
-    await world.pass(30_000);
+    await world.pass(120_000);
 
     expect(new Set(shown.flat())).toEqual(new Set(['of bob']));
   });
