@@ -94,6 +94,19 @@ export class EncryptedTexts implements TextStore {
     return isKept;
   }
 
+  async forget(isForgotten: (user: User) => boolean): Promise<void> {
+    const found = await this.#read('index ');
+    for (const key of found?.keys() ?? []) {
+      const text = indexIn(found, key)?.text ?? '';
+      const user: User = JSON.parse(key.slice('index '.length, -`${JSON.stringify(text)} `.length));
+      if (!isForgotten(user)) continue;
+      await this.#reporting(async () => {
+        await this.#revise(user, text, () => undefined);
+        await this.#storage.update([], () => new Map([[sweptKey(user), undefined]]), { durability: 'relaxed' });
+      });
+    }
+  }
+
   async read(user: User, text: string): Promise<Copy | undefined> {
     const prefix = textPrefix(user, text);
     const found = await this.#read(prefix);

@@ -87,6 +87,17 @@ export class StoredTexts {
     });
   }
 
+  /** Deletes the copies of some users, and no edit. */
+  async forget(isForgotten: (user: User) => boolean): Promise<void> {
+    const users = new Set((await this.places())?.map(([user]) => user).filter(isForgotten));
+    for (const user of users)
+      await this.database.transact('readwrite', async (transaction) => {
+        const range = IDBKeyRange.bound([user], [user, []]);
+        for (const name of ['documents', 'sent', 'state']) await transaction.objectStore(name).delete(range);
+        await transaction.objectStore('state').delete(`swept ${user}`);
+      });
+  }
+
   /** Deletes the copies of all users, and no edit. */
   async clear(): Promise<void> {
     await this.database.transact('readwrite', (transaction) =>

@@ -8,6 +8,7 @@
  */
 
 import type { Connection } from '../connection/connection.ts';
+import { endedSessionsOf } from '../connection/ended-sessions.ts';
 import { newKey } from '../connection/random.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
@@ -227,6 +228,7 @@ export class TextWrites implements WriteSource {
     const common = { source: this.name, collection, address: connection.lastAddress };
     const adopted = stored && migrateYjsEdits(stored.database, this.#store, common);
     const [resident] = await Promise.all([stored?.resident(), adopted, loaded]);
+    endedSessionsOf(connection).subscribe((hasEnded) => void (hasEnded && this.#stored?.forget(hasEnded)));
     this.#meet(resident && mayInherit(resident, this.#lastUser) ? resident : nobody);
     connection.onUser((seen) => {
       this.#claim(seen);

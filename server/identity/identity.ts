@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { LRUCache } from 'lru-cache';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { cookieAuthorization, cookieUserOf, isCookieAuthorization } from '../../common/cookie-user.ts';
-import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
+import { EndedSessionError, StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -214,9 +214,7 @@ export class Identity {
     if (endedAt === undefined) return undefined;
     // A token that does not say when it was issued may be an old one.
     const issuedAt = typeof claims.iat === 'number' ? claims.iat * 1_000 : 0;
-    return issuedAt > endedAt
-      ? undefined
-      : new UnauthenticatedError('the sessions of this subject ended: sign in again');
+    return issuedAt > endedAt ? undefined : new EndedSessionError('the sessions of this subject ended: sign in again');
   }
 
   close(): void {
@@ -246,7 +244,9 @@ export class Identity {
     const cookie = requestWithToken(token);
     const principal = (await this.#cookies?.userOf(cookie)) ?? anonymous;
     // Like an expiry, so that a device keeps its unsent writes for the user's next token.
-    if (principal === anonymous) throw new UnauthenticatedError(noSession, true);
+    // A spoke has no sessions, so it cannot tell that one has ended.
+    const Refusal = this.passes.areAccepted ? UnauthenticatedError : EndedSessionError;
+    if (principal === anonymous) throw new Refusal(noSession, true);
     const refusal = this.refusalOf(principal);
     if (refusal !== undefined) throw refusal;
     return { principal, cookie };

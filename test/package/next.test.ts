@@ -502,9 +502,18 @@ describe('The built template', patient, () => {
     await expectStatus(tab, 'Your address is verified.');
   });
 
-  it('resets a password, which ends the other sessions', async () => {
-    await start('reset');
+  it.each(['open', 'closed'])('resets a password, which empties another browser whose tab is %s', async (state) => {
+    await start(`reset-${state}`);
     const ann = await newUser('ann');
+    const buffer = await ann.tab.screenshot({ clip: { x: 0, y: 0, width: photoWidth, height: 200 } });
+    await ann.tab
+      .getByLabel('Photo for Plan of ann')
+      .setInputFiles({ name: 'photo.png', mimeType: 'image/png', buffer });
+    await expectPhoto(ann.tab, 'Plan of ann');
+    await untilKept(ann.tab);
+    const traces = async () => [...new Set((await storedText(ann.tab)).match(/Plan of ann|Team of ann|file chunk/g))];
+    expect(await traces()).toHaveLength(3);
+    if (state === 'closed') await ann.tab.goto(`${app.url}/icon.svg`);
     await using phone = await openBrowser();
     const tab = await openTab(phone, `${app.url}/forgot-password`);
 
@@ -512,8 +521,13 @@ describe('The built template', patient, () => {
     await tab.goto(await app.linkInMail('ann', 'Reset your password'));
     await submit(tab, 'Save', { 'New password': 'another password' });
 
+    await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    if (state === 'closed') await ann.tab.goto(app.url);
     await ann.tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    await expect.poll(traces, within).toEqual([]);
     await signIn(ann.tab, 'ann', 'another password');
+    await openTeam(ann.tab, 'Team of ann');
+    await expectPhoto(ann.tab, 'Plan of ann');
   });
 
   it('keeps a tab of the old build working across a deploy', async () => {

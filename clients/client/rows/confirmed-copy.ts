@@ -19,7 +19,7 @@ const stateKey = 'copy state';
 const sendingKey = `${stateKey} sending`;
 /** The entries that `isBasedOn` and `noteSending` must be given. */
 export const basisKeys = [stateKey, sendingKey];
-const manifestKey = 'copy manifest';
+export const manifestKey = 'copy manifest';
 const chunkKey = (scope: string, place: number) => `copy rows ${scope} ${place} `;
 
 /** Reads a copy's manifest without its rows. @throws {StorageError} */

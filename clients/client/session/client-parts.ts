@@ -36,6 +36,6 @@ export interface UserClientOptions {
   changed(): void;
   /** @see SessionOptions */
   cleared(): void;
-  /** @see SessionOptions */
-  misnamed(): void;
+  /** Replaces the session by a new one of the same user. */
+  reopen(): void;
 }

@@ -11,6 +11,7 @@ import { LastWrites } from '../mutations/last-writes.ts';
 import { AppResolvers } from '../rows/app-resolvers.ts';
 import type { ResolverOptions } from '../rows/resolver-options.ts';
 import { Absence, mayLackToken } from '../users/absence.ts';
+import { SessionEnds } from '../users/session-ends.ts';
 import type { ClientParts, UserClientOptions } from './client-parts.ts';
 import { formerWritesAdopter } from './migrations.ts';
 import type { Session } from './session.ts';
@@ -24,6 +25,7 @@ export class DeviceLayer {
   readonly lastWrites: LastWrites;
   readonly adoptFormerWrites: (collections: readonly string[]) => void;
   readonly #parts: DeviceParts;
+  readonly #sessionEnds: SessionEnds;
 
   constructor(parts: ClientParts, app: ResolverOptions) {
     const { connection, storage, chunk, optional, options } = parts;
@@ -31,6 +33,7 @@ export class DeviceLayer {
     // The outbox notes since when the device is connected, so it exists before the first session.
     Outbox.of(connection);
     this.absence = new Absence(storage, resolvers);
+    this.#sessionEnds = new SessionEnds(connection, storage, this.absence);
     this.lastWrites = new LastWrites(connection, parts.storageKind);
     this.#parts = { ...parts, resolvers, absence: this.absence, lastWrites: this.lastWrites };
     this.adoptFormerWrites = formerWritesAdopter(connection, optional.migrations);
@@ -38,7 +41,7 @@ export class DeviceLayer {
   }
 
   open(link: OnlineLink, options: UserClientOptions): UserDevice {
-    return new UserDevice(this.#parts, link, options);
+    return new UserDevice(this.#parts, link, { ...options, after: this.#sessionEnds.prepare(options) });
   }
 
   /** Notes that the user has seen a result that the server has rendered into the page. */

@@ -203,7 +203,7 @@ export class PresentUser {
       signal: this.#linkEnded.signal,
       after: this.#formerEnded,
       changed: () => isPresent() && this.#listener.changed(),
-      misnamed: () => isPresent() && this.#replaceClient(user),
+      reopen: () => isPresent() && this.#replaceClient(user),
       cleared: () => {
         if (this.client?.user !== user) return;
         // The next call opens an empty store.

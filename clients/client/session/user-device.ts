@@ -118,7 +118,7 @@ export class UserDevice {
       resolvers,
       migrations: optional.migrations,
       reportStorage: (event) => this.#phase === 'present' && monitor.report(event),
-      misnamed: this.#options.misnamed,
+      misnamed: this.#options.reopen,
       cleared: this.#options.cleared,
       rowsChanged: (changes) => {
         values.kept?.rowsChanged(changes);

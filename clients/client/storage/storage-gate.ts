@@ -25,6 +25,7 @@ type Gate =
   | { readonly kind: 'open' };
 
 export class StorageGate implements DeviceStorage {
+  readonly listKeys?: () => Promise<readonly string[]>;
   readonly #storage: DeviceStorage;
   readonly #monitor: Pick<StorageMonitor, 'report' | 'timed'>;
   /** The calls that wait for the key, in their order. */
@@ -40,6 +41,8 @@ export class StorageGate implements DeviceStorage {
   constructor(storage: DeviceStorage, monitor: Pick<StorageMonitor, 'report' | 'timed'>) {
     this.#storage = storage;
     this.#monitor = monitor;
+    const listKeys = storage.listKeys?.bind(storage);
+    if (listKeys) this.listKeys = () => this.#call(listKeys);
   }
 
   readonly read: DeviceStorage['read'] = (prefix) => this.#call(() => this.#storage.read(prefix));

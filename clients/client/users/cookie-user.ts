@@ -8,9 +8,10 @@ import { lineLimits } from '../../../common/limits/lines.ts';
 import type { Connection } from '../../connection/connection.ts';
 import type { CookieFollower } from '../../connection/cookies.ts';
 import { probes } from '../../connection/documents.ts';
+import { endedSessionsOf } from '../../connection/ended-sessions.ts';
 import { type Fetch, post } from '../../connection/http.ts';
 import { Retry } from '../../connection/retry.ts';
-import { nobody, subjectOf } from '../../connection/users.ts';
+import { isSomebody, nobody, subjectOf } from '../../connection/users.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 import type { StorageMonitor } from '../storage/storage-monitor.ts';
@@ -28,6 +29,8 @@ export class CookieUser implements CookieFollower {
   readonly #monitor: Pick<StorageMonitor, 'unlessHanging'>;
   #connection: Connection | undefined;
   #cookieUser = noCookieUser;
+  /** The last answer for which ended sessions were reported. */
+  #reported: string | undefined;
   #question = new AbortController();
   /** Is set by any response of a server that takes cookies. A failed question is then repeated. */
   #mustLearn = false;
@@ -182,6 +185,13 @@ export class CookieUser implements CookieFollower {
     if (!wasUsed) await this.#storeUse();
     // The first question is sent without credentials, so at another origin it cannot have found the user.
     if (!wasUsed && cookieUser === noCookieUser) await this.#learn(signal);
-    else void this.#connection?.user();
+    else void connection.user().then(() => this.#reportEnds(connection, cookieUser));
+  }
+
+  /** A browser has one session, so the server's answer ends those of all other users. */
+  #reportEnds(connection: Connection, cookieUser: string): void {
+    if (cookieUser !== this.#cookieUser || cookieUser === this.#reported) return;
+    this.#reported = cookieUser;
+    endedSessionsOf(connection).set((user) => isSomebody(user) && cookieUserOf(subjectOf(user)) !== this.#cookieUser);
   }
 }

@@ -13,6 +13,15 @@ const makeClient = () =>
     resolvers,
   });
 
+/** A user whose session has ended may see only the sign-in. A client that runs there deletes their data. */
+export function Cleanup() {
+  useEffect(() => {
+    const client = makeClient();
+    return () => void client.close();
+  }, []);
+  return null;
+}
+
 /** Surrounds the pages of a user who is signed in. */
 export function Frame({ request, children }: { readonly request?: SealedRequest; readonly children: ReactNode }) {
   useEffect(() => {

@@ -1,4 +1,5 @@
 import Link from 'next/link';
+import { Cleanup } from '../../../components/Frame.tsx';
 import { Providers } from '../../../components/Providers.tsx';
 import { PasswordSignIn } from '../../../components/SignIn.tsx';
 
@@ -10,6 +11,7 @@ export default function Page() {
       <Providers />
       <Link href="/sign-up">Create an account</Link>
       <Link href="/forgot-password">Forgot your password?</Link>
+      <Cleanup />
     </main>
   );
 }
