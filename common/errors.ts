@@ -280,13 +280,6 @@ export class UnauthenticatedError extends TidelineError {
   }
 }
 
-/** Unlike an expiry, this makes a device delete its copy of the user's data. */
-export class EndedSessionError extends UnauthenticatedError {
-  override get details() {
-    return { sessionEnded: true };
-  }
-}
-
 /** The rules of the collection, or of a field, do not allow the request. */
 export class ForbiddenError extends TidelineError {
   readonly code = 'FORBIDDEN';

@@ -59,7 +59,7 @@ export interface ConnectionOptions {
    * adapter runs, to notice another user.
    */
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
-  /** The claim with the user's id, such as `sub`. The client learns it from the server, so this only saves a request. */
+  /** The claim with the user's id, such as `sub`. The server tells it anyway, so this only saves a request. */
   readonly subjectClaim?: string | undefined;
   /** Replaces the platform's WebSocket. Without either, live queries use HTTP. */
   readonly webSocketImpl?: unknown;

@@ -5,7 +5,7 @@ import type { User } from './users.ts';
 
 export type HasEnded = (user: User) => boolean;
 
-/** Is undefined until this page learns of an end, and changes with each. It is no part of a connection's public type. */
+/** Is undefined until the page learns of an end, and changes with each. A connection's public type lacks it. */
 export const endedSessionsOf = /* @__PURE__ */ memoized(
   (_connection: object) => new WritableStore<HasEnded | undefined>(undefined),
 );

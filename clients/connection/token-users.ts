@@ -11,7 +11,7 @@ import { lineLimits } from '../../common/limits/lines.ts';
 import { localItems, setLocalItem } from '../storage/local-items.ts';
 import { timeoutSignal, unlessAborted } from './signals.ts';
 import { type Ids, idsIn } from './token-claims.ts';
-import { subjectOf, type User, userOf } from './users.ts';
+import { subjectOf, type TokenReader, type User, userOf } from './users.ts';
 
 /** What the server's last answer has shown. It has nothing personal. */
 export interface SubjectClaims {
@@ -49,7 +49,7 @@ export interface TokenUsersOptions {
   learned(): void;
 }
 
-export class TokenUsers {
+export class TokenUsers implements TokenReader {
   readonly #options: TokenUsersOptions;
   #claims: SubjectClaims;
   #recalled: Promise<void> | undefined;
@@ -63,14 +63,12 @@ export class TokenUsers {
     this.#claims = { names: options.subjectClaim ? [options.subjectClaim] : undefined };
   }
 
-  /** @returns undefined if only the server can tell */
   userIn(accessToken: string): User | undefined {
     if (isCookieAuthorization(accessToken)) return userOf(subjectIn(accessToken));
     const [subject, other] = this.#subjectsIn(accessToken);
     return subject === undefined || other !== undefined ? undefined : userOf(subject);
   }
 
-  /** For a token that `userIn` cannot read. @throws what `identify` throws */
   async find(accessToken: string): Promise<User> {
     const answer = this.#ask(accessToken);
     await Promise.race([this.#recall(), answer.catch(() => this.#recall())]);
@@ -81,12 +79,10 @@ export class TokenUsers {
     return await unlessAborted(answer, patience).catch(() => this.#guess(accessToken));
   }
 
-  /** Asks once in each page, because the server's setting may have changed. */
   confirm(accessToken: string | undefined): void {
     if (accessToken !== undefined && !this.#isConfirmed && hasRivalsOfSub(accessToken)) void this.#ask(accessToken);
   }
 
-  /** False if the app has given a token that the server has not named, and that is not the last one of this user. */
   mayBe(user: User): boolean {
     const { checksum } = this.#claims;
     return !this.#asked || checksum === undefined || checksum === checksumOf(this.#asked.accessToken, user);

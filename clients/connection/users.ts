@@ -3,7 +3,6 @@ import { handled } from '../../common/handled.ts';
 import { raise } from './request-error.ts';
 import { anySignal } from './signals.ts';
 import { claimsOf } from './token-claims.ts';
-import type { TokenUsers } from './token-users.ts';
 
 /** `subject ` and a token's subject; `token` if it has none, like the admin's; or `nobody`. Browsers store it. */
 export type User = string;
@@ -41,9 +40,21 @@ interface Look {
 
 export type Listener = (user: User, former: User | undefined) => void;
 
+/** Tells whose a token is. */
+export interface TokenReader {
+  /** @returns undefined if only the server can tell */
+  userIn(accessToken: string): User | undefined;
+  /** For a token that `userIn` cannot read. @throws if the server does not tell */
+  find(accessToken: string): Promise<User>;
+  /** False if the app has given a token that the server has not named, and that is not the last one of this user. */
+  mayBe(user: User): boolean;
+  /** Asks the server once in each page, because its setting may have changed. */
+  confirm(accessToken: string | undefined): void;
+}
+
 export interface UsersOptions {
   readonly accessToken: (() => string | undefined | Promise<string | undefined>) | undefined;
-  readonly tokens: TokenUsers;
+  readonly tokens: TokenReader;
   /** Called before the listeners. */
   changed(): void;
   /** Two looks in a row have found these claims. Claims that are new at each look would reopen sockets for ever. */
@@ -60,7 +71,7 @@ export class Users {
   /** A look was given up, and none has been quick since. */
   isStalled = false;
   lastSignedIn: User | undefined;
-  readonly tokens: TokenUsers;
+  readonly tokens: TokenReader;
   readonly #options: UsersOptions;
   /** Each with the user whom it was told last. */
   readonly #listeners = new Map<Listener, User | undefined>();
@@ -92,7 +103,7 @@ export class Users {
     return (await this.#call()) || undefined;
   }
 
-  /** @throws what `accessToken` and `TokenUsers.find` throw */
+  /** @throws what `accessToken` and `TokenReader.find` throw */
   async look(): Promise<SignedIn> {
     return await this.#saw(this.#begin(), await this.token());
   }

@@ -1,4 +1,4 @@
-/** Finds passwords and other credentials among a mutation's arguments. A schema has no mark for them but their names. */
+/** Finds passwords and other credentials among a mutation's arguments. Only their names mark them. */
 import { isRecord } from '../../common/is-record.ts';
 
 const anywhere = /(^|_)(password|passwd|passphrase|passcode)(_|\d|s?$)/;

@@ -30,7 +30,7 @@ export const lineLimits = {
   blockedMilliseconds: 20_000,
   /** A new device waits so long to learn which claim names its user. A page waits two seconds for its user. */
   subjectMilliseconds: 1_500,
-  /** How long a visitor's device waits for the server to say whose cookie it has: some round trips on a poor network. */
+  /** How long a visitor's device waits to learn whose cookie it has: some round trips on a poor network. */
   cookieUserMilliseconds: 3_000,
   /**
    * A device that has a user waits longer, because the cookie may be another's by now. Only a server that is silent for

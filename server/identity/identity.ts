@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { LRUCache } from 'lru-cache';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { cookieAuthorization, cookieUserOf, isCookieAuthorization } from '../../common/cookie-user.ts';
-import { EndedSessionError, StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
+import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -48,6 +48,13 @@ export interface Credentials {
 export interface Identification extends Pick<Holder, 'principal' | 'cookie'> {
   /** A45. What the client is told of its cookie. Undefined if it has sent a token, or if no cookies are accepted. */
   readonly cookieUser?: string;
+}
+
+/** Unlike an expiry, this makes a device delete its copy of the user's data. */
+class EndedSessionError extends UnauthenticatedError {
+  override get details() {
+    return { sessionEnded: true };
+  }
 }
 
 const otherUser =

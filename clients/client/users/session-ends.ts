@@ -1,9 +1,9 @@
 /**
  * Deletes the data of users whose sessions have ended, but for their unsent mutations (V7).
  *
- * A session has ended if the server finds another user or nobody in the cookie, which `CookieUser` reports. With tokens,
- * it has ended if the server says so of the token, or if its user has signed out and another has signed in. An app that
- * switches straight from one token to another may hold both, so that ends no session.
+ * A session has ended if the server finds another user or nobody in the cookie, which `CookieUser` reports. With
+ * tokens, it has ended if the server says so of the token, or if its user has signed out and another has signed in. An
+ * app that switches straight from one token to another may hold both, so that ends no session.
  */
 import { isCookieAuthorization } from '../../../common/cookie-user.ts';
 import { ignore } from '../../../common/ignore.ts';
@@ -18,10 +18,16 @@ import { idsIn } from '../../connection/token-claims.ts';
 import { isSomebody, type User } from '../../connection/users.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
-import type { UserClientOptions } from '../session/client-parts.ts';
 import { devicePrefix } from '../storage/user-storage.ts';
 import type { Absence } from './absence.ts';
 import { inheritMisnamed, keepOnlyUnsent } from './leftovers.ts';
+
+interface NextSession {
+  readonly user: User;
+  /** Resolves once the former session has closed. */
+  readonly after: Promise<void>;
+  reopen(): void;
+}
 
 interface TabMessage {
   /** `wanted` asks whether a tab has the user, `present` answers that, and `refused` tells of their token's end. */
@@ -42,7 +48,7 @@ export class SessionEnds {
   readonly #retry: Retry;
   /** The users who were asked for, and whom no other tab has named. */
   readonly #wanted = new Set<User>();
-  #present: UserClientOptions | undefined;
+  #present: NextSession | undefined;
   /** The last refused token that the server was asked about. */
   #askedToken: string | undefined;
 
@@ -62,7 +68,7 @@ export class SessionEnds {
   }
 
   /** Call it for each user's session. @returns when that may open */
-  async prepare(options: UserClientOptions): Promise<void> {
+  async prepare(options: NextSession): Promise<void> {
     const { user } = options;
     this.#present = options;
     await Promise.all([options.after, this.#tasks.settled()]);
