@@ -4,7 +4,7 @@
 services:
   redis:
     image: redis:7.2-bookworm
-    # Every write is on disk before it is answered: docs/guide/redis.md, section "Durability and other settings".
+    # Every write is on disk before it is answered: docs/guide/redis.md, section "Durability".
     command: ["redis-server", "--appendonly", "yes", "--appendfsync", "always", "--maxmemory-policy", "noeviction"]
     volumes:
       - redis-data:/data

@@ -136,7 +136,7 @@ spec:
       containers:
         - name: redis
           image: redis:7.2-bookworm
-          # Every write is on disk before it is answered: docs/guide/redis.md, section "Durability and other settings".
+          # Every write is on disk before it is answered: docs/guide/redis.md, section "Durability".
           args:
             [
               redis-server,

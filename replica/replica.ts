@@ -141,6 +141,11 @@ export interface KeyListener {
 
 /** The idempotency keys of the transactions that readers see. */
 export interface ShownKeys {
+  /**
+   * P34. Settles once the transactions that are shown now survive a crash of this replica and of Redis; undefined if
+   * they do already. Await it before you tell a client that its write counts. @throws {StoreUnavailableError}
+   */
+  flushed(): Promise<void> | undefined;
   /** Undefined if no such transaction has the key. */
   fingerprintOf(key: string): string | undefined;
   /** Whether the replica still knows every idempotency key that was used after this stamp was taken. */

@@ -69,6 +69,10 @@ export interface EmbeddedTideline {
  * @throws {TidelineError} if the start fails; nothing stays open
  */
 export async function createTideline({ collections, logger, ...options }: TidelineOptions): Promise<EmbeddedTideline> {
+  const named = (error: unknown) =>
+    error instanceof ConfigurationError || error instanceof FolderInUseError
+      ? error.naming(settingNames(options))
+      : error;
   try {
     const unknown = unknownOptions(options);
     if (unknown.length > 0) throw new ConfigurationError(unknown);
@@ -78,7 +82,10 @@ export async function createTideline({ collections, logger, ...options }: Tideli
     const system = { ...machine, environment, logger: logger ?? machine.logger };
     const definitions = await definitionsOf(collections, options.env);
     const tideline = await openTideline(configuration, definitions, system);
-    const { ready, drain, reauthenticate, close } = tideline;
+    const { drain, reauthenticate, close } = tideline;
+    const ready = tideline.ready.catch((error: unknown) => Promise.reject(named(error)));
+    // The server logs why it cannot serve, so an application need not await this.
+    ready.catch(() => {});
     const mountPath = configuration.publicUrl?.pathname.replace(/\/$/, '') ?? '';
     const handler: EmbeddedTideline['handler'] = (request, response) => {
       request.url = ownUrl(request, mountPath);
@@ -92,8 +99,7 @@ export async function createTideline({ collections, logger, ...options }: Tideli
     const setTimeouts = (server: object) => void Object.assign(server, timeoutsOf(configuration.idleSeconds * 1_000));
     return { handler, upgrade, fetch: answerFetch(handler), setTimeouts, ready, drain, reauthenticate, close };
   } catch (error) {
-    const namesSettings = error instanceof ConfigurationError || error instanceof FolderInUseError;
-    throw namesSettings ? error.naming(settingNames(options)) : error;
+    throw named(error);
   }
 }
 

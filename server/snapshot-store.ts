@@ -8,7 +8,7 @@ type Addresses = Pick<Configuration, 'snapshotBucket' | 'formerSnapshotBucket'>;
 
 /** @param closers gets what closes the buckets and the store */
 export async function openStoreWithBuckets(
-  addresses: Addresses,
+  settings: Addresses & Pick<Configuration, 'redisIsDurable'>,
   options: StoreOptions,
   closers: AsyncDisposableStack,
   storeOf: typeof openStore = openStore,
@@ -25,8 +25,8 @@ export async function openStoreWithBuckets(
     for (const bucket of opened) bucket[Symbol.dispose]();
     await store?.close();
   });
-  const snapshotBucket = await open(addresses.snapshotBucket);
-  const formerSnapshotBucket = await open(addresses.formerSnapshotBucket);
-  store = await storeOf({ ...options, snapshotBucket, formerSnapshotBucket });
+  const snapshotBucket = await open(settings.snapshotBucket);
+  const formerSnapshotBucket = await open(settings.formerSnapshotBucket);
+  store = await storeOf({ ...options, redisIsDurable: settings.redisIsDurable, snapshotBucket, formerSnapshotBucket });
   return store;
 }

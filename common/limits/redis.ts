@@ -13,6 +13,8 @@ export const redisLimits = {
   redisSilenceMilliseconds: 1_250,
   /** The longest pause between two attempts to reconnect. It is short, so that a replica soon notices Redis again. */
   redisRetryMilliseconds: 500,
+  /** The interval at which a replica reads the settings of Redis again, which an operator may change while it runs. */
+  durabilityMilliseconds: 10_000,
   /** Positions that one script trims from the log, as all clients wait for it. */
   trimmedPositions: 10_000,
   /**

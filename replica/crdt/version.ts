@@ -102,3 +102,9 @@ export function covers(
   const closedAt = ancestry.get(context.log)?.get(dot.log);
   return closedAt !== undefined && dot.position <= closedAt;
 }
+
+/** Whether a history with the origins `all` has all that one with the origins `some` has. */
+export function isWithin(some: ReadonlyMap<Origin, number>, all: ReadonlyMap<Origin, number>): boolean {
+  for (const [origin, number] of some) if (number > (all.get(origin) ?? 0)) return false;
+  return true;
+}

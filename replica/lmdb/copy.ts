@@ -15,7 +15,8 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { Head } from '../crdt/version.ts';
 import type { Steps, Turns } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
-import type { DocumentTable, StoredState } from '../table/table.ts';
+import { entriesFollowing } from '../log/run.ts';
+import type { DocumentTable, LoadedTable, StoredState } from '../table/table.ts';
 import type { Value } from '../values/value.ts';
 import { detach, type FolderKind, FolderRecord, headIn, identityIn } from './folder.ts';
 import { LmdbJournal } from './journal.ts';
@@ -80,7 +81,8 @@ export async function readCopy(
   const collections = new Set<string>();
   await withStore(folder, { readOnly: false }, async (store) => {
     const tables = new LmdbTables(store, store.table('meta'), summary.kind === 'REPLICA', turns);
-    const { table } = (await tables.load()) ?? {};
+    const loaded = await tables.load();
+    const table = loaded?.table;
     for (const name of table?.collections() ?? []) {
       collections.add(name);
       try {
@@ -90,7 +92,7 @@ export async function readCopy(
         damage.push(error.message);
       }
     }
-    for await (const delta of deltasBeyond(folder, store, tables)) {
+    for await (const delta of deltasBeyond(folder, store, tables, loaded)) {
       for (const { collection } of delta.operations) collections.add(collection);
       for (const one of wanted) follow(one, delta);
       await turns.pause('background');
@@ -126,7 +128,13 @@ function* statesIn(table: DocumentTable, collection: string): Generator<StoredSt
 }
 
 /** The transactions that the table lacks, oldest first. */
-async function* deltasBeyond(folder: string, store: Store, tables: LmdbTables): AsyncGenerator<Delta> {
+async function* deltasBeyond(
+  folder: string,
+  store: Store,
+  tables: LmdbTables,
+  loaded: LoadedTable | undefined,
+): AsyncGenerator<Delta> {
+  for (const entry of loaded ? entriesFollowing(loaded.head, loaded.runs) : []) yield* deltasOf(entry);
   const meta = store.table('meta');
   const record = new FolderRecord(store, meta, identityIn(folder, meta));
   const log = new LmdbLog(store, meta, logLimits.embeddedLogBytes, tables, record);

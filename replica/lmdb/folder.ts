@@ -14,6 +14,7 @@ import type { Turns } from '../environment/turns.ts';
 import { readableFormats } from '../log/formats.ts';
 import type { Journal, KeptFormat } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
+import { entriesFollowing } from '../log/run.ts';
 import type { CopiedFolder } from './copied-folder.ts';
 import { identityOfFile } from './file-identity.ts';
 import { flushNames } from './flush-names.ts';
@@ -261,7 +262,7 @@ async function move(record: FolderRecord, log: LmdbLog): Promise<void> {
 }
 
 /**
- * Makes an embedded site of a replica's store, whose log goes on where its table stands.
+ * Makes an embedded site of a replica's store, whose log begins at its checkpoint, with the entries after that.
  * @param store a copy that no process uses
  */
 export async function detach(path: string, store: Store, turns: Turns): Promise<void> {
@@ -270,7 +271,10 @@ export async function detach(path: string, store: Store, turns: Turns): Promise<
   const tables = new LmdbTables(store, meta, true, turns);
   const loaded = await tables.load();
   if (loaded === undefined) throw new ConfigurationError([`the store in ${path} has no site`]);
-  await new LmdbLog(store, meta, logLimits.embeddedLogBytes, tables, record).beginAt(loaded.head, loaded.origins);
+  const { head, origins, runs } = loaded;
+  const log = new LmdbLog(store, meta, logLimits.embeddedLogBytes, tables, record);
+  await log.beginAt(head, origins, entriesFollowing(head, runs));
+  await tables.dropEntries();
   await store.commit([[meta, detachedKey, Buffer.from(loaded.head.log)]]);
   await record.write({ kind: 'EMBEDDED' });
 }

@@ -27,6 +27,7 @@ interface StoredHead extends Head {
 
 export class LmdbLog implements Log {
   readonly storage = 'EMBEDDED';
+  readonly durability = { kind: 'durable' } as const;
   /** Never set: each write reports a failing disk itself. */
   readonly problem = undefined;
   readonly mayBeRestored: boolean;
@@ -123,14 +124,22 @@ export class LmdbLog implements Log {
     });
   }
 
-  /** Replaces the log by one that is trimmed up to a head. No process can claim the origins that it begins with. */
-  async beginAt(at: Head, origins: ReadonlyMap<Origin, number>): Promise<void> {
+  /**
+   * Replaces the log by one that is trimmed up to a head. No process can claim the origins that it begins with.
+   * @param origins the last numbers at that head @param entries those that follow it
+   */
+  async beginAt(at: Head, origins: ReadonlyMap<Origin, number>, entries: readonly LogEntry[] = []): Promise<void> {
     await this.clear();
-    const head = { ...at, logBytes: 0 };
-    const writes = Array.from(
-      origins,
-      ([name, last]): Write => [this.#origins, Buffer.from(name), encodeOrigin(last, '')],
-    );
+    const numbers = new Map(origins);
+    const writes: Write[] = [];
+    let head: StoredHead = { ...at, logBytes: 0 };
+    for (const entry of entries) {
+      const bytes = encodeEntry(entry);
+      writes.push([this.#entries, numberKey(entry.last), bytes]);
+      numbers.set(entry.origin, entry.lastNumber);
+      head = { log: at.log, position: entry.last, mark: entry.mark, logBytes: head.logBytes + bytes.length };
+    }
+    for (const [name, last] of numbers) writes.push([this.#origins, Buffer.from(name), encodeOrigin(last, '')]);
     await this.#store.inTurn(() => this.#commit([...writes, [this.#meta, headKey, encodeHead(head)]], head));
   }
 

@@ -9,7 +9,7 @@ import { invariant } from '../../common/invariant.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
-import type { Steps, Turns } from '../environment/turns.ts';
+import { atOnce, type Steps, type Turns } from '../environment/turns.ts';
 import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type { RemovedDocument } from '../log/log.ts';
 import { decodeBesideHead } from '../log/manifest.ts';
@@ -162,6 +162,11 @@ export class LmdbTables implements Tables {
     this.#forgotten = forgottenIn(this.#meta);
   }
 
+  /** Drops all entries of the log, which an embedded site keeps in its own. */
+  async dropEntries(): Promise<void> {
+    await this.#store.inTurn(() => clear(this.#places.map(({ runs }) => runs)));
+  }
+
   get #freePlace(): Place {
     const [one, other] = this.#places;
     return this.#wholePlace === one ? other : one;
@@ -187,7 +192,10 @@ export class LmdbTables implements Tables {
         await clear(tablesIn(place));
       }
       const other = this.#places.find((one) => one !== place && this.#meta.doesExist(one.wholeKey));
-      await this.#store.commit(await this.#turns.inBackground(this.#writesOf(place, other, change)));
+      const steps = this.#writesOf(place, other, change);
+      // Clients may wait for a run, and it takes no time to prepare.
+      const isRun = change.runs.length > 0 && change.documents.length === 0;
+      await this.#store.commit(isRun ? atOnce(steps) : await this.#turns.inBackground(steps));
       table.use.isFresh = false;
       if (change.whole === undefined) return;
       this.#position = change.whole.head.position;

@@ -68,8 +68,17 @@ export interface OriginClaim {
   readonly nextSecret: string;
 }
 
+/** Whether a log keeps each append that it has answered, through a crash, a power loss and a failover. */
+export type LogDurability =
+  | { readonly kind: 'durable' }
+  /** `cause` is a clause for the operator. */
+  | { readonly kind: 'volatile'; readonly cause: string }
+  /** The log has not been reached, or has not told yet. */
+  | { readonly kind: 'unknown' };
+
 export interface Log {
   readonly storage: 'EMBEDDED' | 'REDIS';
+  readonly durability: LogDurability;
   /**
    * True for an embedded log that is older than this process. It may come from a backup, and no other replica can bring
    * lost entries back.

@@ -6,7 +6,7 @@
  */
 import { MalformedBytesError } from '../../common/errors.ts';
 import { sharedName } from '../codec/shared-names.ts';
-import type { Mark, Position } from '../crdt/version.ts';
+import type { Head, Mark, Position } from '../crdt/version.ts';
 import { isRange, markOf } from './entry.ts';
 import { isLogId, isMark, isOrigin } from './ids.ts';
 import type { LogEntry } from './log.ts';
@@ -60,6 +60,20 @@ export function decodeRun(bytes: Uint8Array): readonly LogEntry[] {
     from += length;
   }
   if (from !== body.length) throw malformed('its length');
+  return entries;
+}
+
+/**
+ * The entries of rising runs that follow a head without a gap.
+ * @throws {MalformedBytesError} @throws {UnknownFormatError}
+ */
+export function entriesFollowing(
+  head: Head,
+  runs: readonly { readonly last: Position; readonly bytes: Uint8Array }[],
+): readonly LogEntry[] {
+  const entries: LogEntry[] = [];
+  for (const { bytes } of runs.filter(({ last }) => last > head.position))
+    for (const entry of decodeRun(bytes)) if (entry.before === (entries.at(-1) ?? head).mark) entries.push(entry);
   return entries;
 }
 

@@ -6,7 +6,7 @@ import { bodyOf, markAtStart } from '../log/entry.ts';
 import { decodeFollowing, type StoredEntry } from '../log/following.ts';
 import { baseFormat, firstFormat } from '../log/formats.ts';
 import { isMark, isOrigin } from '../log/ids.ts';
-import type { Batch, Log, LogEntry, OfferedTransaction, OriginClaim } from '../log/log.ts';
+import type { Batch, Log, LogDurability, LogEntry, OfferedTransaction, OriginClaim } from '../log/log.ts';
 import { parseNumber } from '../log/sealed.ts';
 import type { Connection } from './connection/connection.ts';
 import { orUnavailable } from './connection/errors.ts';
@@ -23,6 +23,7 @@ export interface LogConnections {
   readonly reader: Connection;
   /** Undefined while they are connected. */
   problem(): string | undefined;
+  durability(): LogDurability;
   /** Holds the entries of a read back, so that they do not overtake their trace contexts. */
   afterRead(): Promise<void> | undefined;
   watch(changed: (connected: boolean) => void): Disposable;
@@ -47,6 +48,10 @@ export class RedisLog implements Log {
 
   get problem(): string | undefined {
     return this.#connections.problem();
+  }
+
+  get durability(): LogDurability {
+    return this.#connections.durability();
   }
 
   async head(): Promise<Head | undefined> {

@@ -19,6 +19,7 @@ import { Connection } from './connection/connection.ts';
 import { LongStrings } from './connection/long-strings.ts';
 import { serverFaults } from './connection/server-faults.ts';
 import { Subscriber } from './connection/subscriber.ts';
+import { DurabilityWatch, durabilityOf } from './durability.ts';
 import { redisGossip } from './gossip.ts';
 import { keysOf } from './keys.ts';
 import { RedisLog } from './log.ts';
@@ -34,6 +35,8 @@ export interface RedisSiteOptions {
   readonly url: string;
   readonly namespace: string;
   readonly logger: Logger;
+  /** The operator's word that Redis loses no answered write. Without it, the site asks Redis. */
+  readonly isDurable?: boolean | undefined;
 }
 
 export interface RedisSite {
@@ -53,7 +56,7 @@ export interface RedisSite {
 }
 
 /** @throws {ConfigurationError} the URL is invalid */
-export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): RedisSite {
+export function openRedisSite({ url, namespace, logger, isDurable }: RedisSiteOptions): RedisSite {
   const address = parseRedisUrl(url);
   const redis = describeAddress(address);
   const keys = keysOf(namespace, address.database);
@@ -86,6 +89,9 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
     connection.watch(update);
   }
 
+  const asked = isDurable ? undefined : new DurabilityWatch(() => durabilityOf(reader.redis, address));
+  reachability.watch((isConnected) => asked?.connectionChanged(isConnected));
+
   const chunkServers: ChunkServers =
     address.kind === 'CLUSTER'
       ? new ClusterChunkServers(address)
@@ -99,6 +105,7 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       writer,
       reader,
       problem: () => reachability.problem,
+      durability: () => asked?.durability ?? { kind: 'durable' },
       afterRead: () => (isTracing ? contextsReceived(follower) : undefined),
       watch: (changed) => reachability.watch(changed),
     }),
@@ -119,6 +126,7 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
     memoryLimit: new MemoryLimit(() => reader.redis.info('memory')),
     async close() {
       reachability.close();
+      asked?.connectionChanged(false);
       chunkServers.close();
       for (const connection of connections) connection.close();
     },

@@ -194,6 +194,10 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     this.#open?.parts.outbox.reconnect();
   }
 
+  makeRoom(): Promise<void> {
+    return this.#options.tableWriter.finish();
+  }
+
   *prepareSwap(prefix: Prefix): Steps<void> {
     if (this.#open) yield* prepareSwap(this.#open.parts, prefix);
   }
@@ -208,7 +212,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     this.#link.dispatch({ kind: 'rejoined' });
     swapPrefix(this.#open.parts, prefix, changed, lacking);
     this.#open.parts.follower.resume(following);
-    this.#options.tableWriter.begin(prefix, false);
+    this.#options.tableWriter.replace(prefix);
     this.#open.parts.outbox.reconnect();
   }
 

@@ -33,6 +33,7 @@ import type {
   WriteRange,
 } from '../replica.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from '../status.ts';
+import { Durability } from '../sync/durability.ts';
 import { Link } from '../sync/link.ts';
 import { SiteFormat } from '../sync/site-format.ts';
 import {
@@ -60,6 +61,7 @@ class RunningReplica implements Replica {
   readonly #link: Link;
   readonly #participation: Participation;
   readonly #tableWriter: TableWriter;
+  readonly #durability: Durability;
   readonly #statusWatch: StatusWatch;
   readonly #waiters: Waiters;
   readonly #startedAtMilliseconds: number;
@@ -83,6 +85,8 @@ class RunningReplica implements Replica {
     this.#waiters = new Waiters(timers);
     const indexed = () => this.#statusWatch.later();
     this.#tableWriter = new TableWriter({ tables, timers, turns, logger, intervalMilliseconds, indexed });
+    const hasDisk = options.journal !== undefined;
+    this.#durability = new Durability({ log: options.log, hasDisk, tableWriter: this.#tableWriter });
     this.#link = new Link(this.#statusWatch);
     this.#participation = new Participation({
       options,
@@ -165,7 +169,9 @@ class RunningReplica implements Replica {
   }
 
   async beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed> {
-    return this.#checkWrite().transactions.beginOnce(key, earlier);
+    const { transactions, state } = this.#checkWrite();
+    const begun = await transactions.beginOnce(key, earlier);
+    return 'replay' in begun ? this.#durability.answer(begun, state) : begun;
   }
 
   commit(
@@ -178,7 +184,9 @@ class RunningReplica implements Replica {
     const { transactions, events, state } = this.#check('write');
     // A spoke always records the subject: its hub may have sinks, and names the writer of a write that it refuses.
     const hasSubject = subject !== undefined && (events.areStored || state.prefix.hub.settings.name !== '');
-    return transactions.commit(transaction, author, check, hasSubject ? subject : undefined, observer);
+    const committed = transactions.commit(transaction, author, check, hasSubject ? subject : undefined, observer);
+    if (this.#options.log.storage === 'EMBEDDED') return committed;
+    return committed.then((answer) => this.#durability.answer(answer, state));
   }
 
   rehearse(transaction: Transaction, check?: CommitCheck): Steps<void> {
@@ -358,7 +366,7 @@ class RunningReplica implements Replica {
     await adoptFormat(start, format, loaded);
     const { prefix, manifest, missing, isReached } = loaded;
     const seen = new SeenHistories();
-    const unsent = journal ? await unsentOf(journal, prefix, seen) : [];
+    const unsent = journal ? await unsentOf(journal, prefix, seen, this.#durability) : [];
     const evictions = (await journal?.loadEvictions()) ?? [];
     const fresh = participation.origin;
     const { origin, secret } = await chooseOrigin(start, fresh, isReached);
@@ -371,6 +379,7 @@ class RunningReplica implements Replica {
       ...{ options: this.#options, timing: this.#timing, clock: this.#clock, link: this.#link },
       ...{ waiters: this.#waiters, statusWatch: this.#statusWatch, tableWriter: this.#tableWriter },
       ...{ observer: participation, peers: participation.peers, format, prefix, seen, origin, secret },
+      durability: this.#durability,
       replica: this,
       signal: this.#closes.signal,
       // A continued origin takes its next numbers from the clock: after a restore of both Redis and this folder, the
@@ -399,7 +408,7 @@ class RunningReplica implements Replica {
 
   /** @throws {StoreUnavailableError} */
   #checkWrite(): Parts {
-    const problem = this.#options.memoryProblem?.();
+    const problem = this.#options.memoryProblem?.() ?? this.#durability.problem;
     if (problem !== undefined) throw new StoreUnavailableError(problem);
     return this.#check('write');
   }

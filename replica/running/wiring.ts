@@ -29,6 +29,7 @@ import { LateWrites } from '../state/late-writes.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
 import { Applier } from '../sync/applier.ts';
+import type { Durability } from '../sync/durability.ts';
 import { Follower, type LogObserver } from '../sync/follower.ts';
 import { Forgetter } from '../sync/forgetting/forgetter.ts';
 import { Scrubbing } from '../sync/forgetting/scrubbing.ts';
@@ -76,6 +77,7 @@ export interface WiringOptions {
   readonly waiters: Waiters;
   readonly statusWatch: StatusWatch;
   readonly tableWriter: TableWriter;
+  readonly durability: Durability;
   readonly link: Link;
   readonly observer: LogObserver;
   readonly peers: Peers;
@@ -109,7 +111,7 @@ export function putTogether(given: WiringOptions): Parts {
   if (lateRemovals) connect(lateRemovals, state);
 
   // A write goes down this list, and its answer comes back up from the log: applier, unsent, the client.
-  const unsent = new Unsent(journal, logger);
+  const unsent = new Unsent(journal, logger, given.durability);
   const applier = new Applier({ state, own: unsent, clock, logger, writeObserver });
   const follower = new Follower({ log, logger, turns, place: state, applier, link, observer, reads, appliedDocuments });
   const outbox = new Outbox({
@@ -182,7 +184,7 @@ export function putTogether(given: WiringOptions): Parts {
   return {
     ...{ state, standing, waits, unsent, applier, follower, outbox, format, transactions },
     erasures: new LateWrites(state, options.ownersOf),
-    keys: new KeyWatches(state, idempotent),
+    keys: new KeyWatches(state, idempotent, given.durability),
     ...{ readers, changes, events, snapshotWriter, forgetter, seen, spokes, hub },
   };
 }

@@ -33,6 +33,11 @@ export interface StoreOptions
   readonly folder?: string | undefined;
   /** Joins the replicas of this Redis: `redis://host:6379`. Undefined for a store that has only its folder. */
   readonly redisUrl?: string | undefined;
+  /**
+   * Says that Redis loses no answered write, so that the store need not flush it to its folder too. A store without a
+   * folder needs this, unless Redis shows such settings.
+   */
+  readonly redisIsDurable?: boolean | undefined;
   /** Separates stores that share a Redis: 1 to 64 of [A-Za-z0-9._-]; `tideline` by default. */
   readonly namespace?: string | undefined;
   /** Gets a copy of another replica's store, from which a new folder on Redis starts. */
@@ -84,8 +89,8 @@ export function openStore(options: StoreOptions): Promise<Store> {
     if (folder !== undefined) await removeIncoming(folder);
     const warning = folder && (await networkWarning(folder.path));
     if (warning !== undefined) logger.warn({}, warning);
-    const site =
-      url === undefined ? undefined : (await import('../redis/site.ts')).openRedisSite({ url, namespace, logger });
+    const redis = { namespace, logger, isDurable: options.redisIsDurable };
+    const site = url === undefined ? undefined : (await import('../redis/site.ts')).openRedisSite({ ...redis, url });
     if (site !== undefined) closers.defer(() => site.close());
     const recentDocumentBytes = recentDocumentBytesIn(heapBytes);
     const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger, turns };

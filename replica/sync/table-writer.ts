@@ -1,25 +1,24 @@
 /**
  * Writes the checkpoint (P33), in the background and always a little behind. The documents that changed since the last
- * time go to the table in one step, with their head and the newest entries of the log, so that these can still be
- * appended again after a restart. A prefix that was loaded from the site is written in parts. It counts only with the
- * last of them, and until then the previous table does.
+ * time go to the table in one step with their head, after the entries of the log that lead to it. A prefix that was
+ * loaded from the site is written in parts. It counts only with the last of them, and until then the previous one does.
  */
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { snapshotLimits } from '../../common/limits/snapshots.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
 import type { Logger } from '../../common/logger.ts';
 import { newestDocumentFormat } from '../codec/document-codec.ts';
-import type { Origin, Position } from '../crdt/version.ts';
+import { isWithin, type Origin, type Position } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
 import { mapped, type Steps, type Turns } from '../environment/turns.ts';
-import type { LogEntry } from '../log/log.ts';
 import type { ChangedRecord } from '../state/indexes/index-records.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { KeptRecord } from '../state/prefix/prefix-documents.ts';
-import type { TableChange, TableDocument, TableKeys, TableRun, Tables } from '../table/table.ts';
+import type { TableChange, TableDocument, TableKeys, Tables } from '../table/table.ts';
 import { Bursts } from './bursts.ts';
+import { EntryWriter } from './entry-writer.ts';
 import { IndexBuilder } from './index-builder.ts';
-import { runsOf, tableDocument, tableIndexRecord } from './table-records.ts';
+import { tableDocument, tableIndexRecord } from './table-records.ts';
 
 export interface TableWriterOptions {
   readonly timers: Timers;
@@ -47,8 +46,10 @@ export class TableWriter {
   #watch: Disposable | undefined;
   #bursts: Bursts | undefined;
   #changedOrigins = new Map<Origin, number>();
-  /** Up to where entries of the log are in the table. */
-  #entriesUpTo: Position = 0;
+  /** Undefined if the tables keep no entries. */
+  #entries: EntryWriter | undefined;
+  /** The last numbers of the previous table, while the prefix lacks some of them and is therefore not written. */
+  #awaited: ReadonlyMap<Origin, number> | undefined;
   /** The first block of idempotency keys that may have changed since it was written. */
   #keysFrom = 0;
   /** Whether all else of the prefix is in the table. */
@@ -57,6 +58,8 @@ export class TableWriter {
   #isDamaged = false;
   /** Each runs once the table has everything that was applied when it was given. */
   #onceKept: (() => void)[] = [];
+  /** Each tells a caller of `store` that the checkpoint for which it waits has failed. */
+  readonly #onFailure = new Set<(error: unknown) => void>();
   /** The number of documents in the checkpoint that is being written. */
   #writing = 0;
   #working: Promise<void> = Promise.resolve();
@@ -75,15 +78,59 @@ export class TableWriter {
   /**
    * Writes this prefix from now on.
    * @param isWhole whether its table is whole, and lacks only what changed in it since
+   * @param entriesUpTo the end of the last entry in a whole table
    */
-  begin(prefix: Prefix, isWhole: boolean): void {
+  begin(prefix: Prefix, isWhole: boolean, entriesUpTo = prefix.head.position): void {
+    this.#follow(prefix, isWhole, isWhole ? entriesUpTo : prefix.kept.keptFrom);
+    if (!isWhole) this.#writeAllInTurn(prefix);
+    // An embedded site looks for damage in the background. A replica with Redis has done so at its start.
+    else if (!this.#options.tables.keepEntries) void this.#check(prefix);
+    else this.#entries?.checkpointed(prefix.head.position);
+    this.indexBuilder.begin(prefix.documents);
+    this.#schedule();
+  }
+
+  /**
+   * Writes a loaded prefix in place of the present one, once it has all transactions of that one again (P48). Until
+   * then, the previous table may be their only copy on a disk. The wait is bounded, as changes pile up in memory.
+   */
+  replace(prefix: Prefix): void {
+    const { timers, intervalMilliseconds, tables } = this.#options;
+    const former = this.#prefix?.origins;
+    if (!tables.keepEntries || former === undefined || isWithin(former, prefix.origins)) {
+      this.begin(prefix, false);
+      return;
+    }
+    this.#follow(prefix, false, prefix.kept.keptFrom);
+    this.#awaited = former;
+    this.#again = timers.after(intervalsUntilAgain * intervalMilliseconds, () => this.#stopAwaiting());
+    this.indexBuilder.begin(prefix.documents);
+    this.#schedule();
+  }
+
+  /** Settles once the table is whole, unless the disk fails. A load would take the place of one that is not. */
+  finish(): Promise<void> {
+    this.#stopAwaiting();
+    return this.rest();
+  }
+
+  #stopAwaiting(): void {
+    if (this.#awaited === undefined || this.#prefix === undefined) return;
+    this.#awaited = undefined;
+    this.#again?.[Symbol.dispose]();
+    this.#writeAllInTurn(this.#prefix);
+  }
+
+  #follow(prefix: Prefix, isWhole: boolean, entriesUpTo: Position): void {
     this.#watch?.[Symbol.dispose]();
     this.#again?.[Symbol.dispose]();
     this.#prefix = prefix;
     this.#changedOrigins = new Map();
     this.#isWhole = isWhole;
     this.#isDamaged = false;
-    this.#entriesUpTo = isWhole ? prefix.head.position : prefix.kept.keptFrom;
+    this.#awaited = undefined;
+    const { tables, turns } = this.#options;
+    this.#entries = tables.keepEntries ? new EntryWriter(prefix, turns, entriesUpTo) : undefined;
     this.#keysFrom = isWhole ? prefix.idempotencyKeys.newest : 0;
     this.#bursts?.endAll();
     this.#bursts = new Bursts(prefix.documents.indexes);
@@ -96,13 +143,11 @@ export class TableWriter {
         this.indexBuilder.keepSettled(prefix.documents);
         this.#hurry();
       },
-      raised: (origin, number) => this.#changedOrigins.set(origin, number),
+      raised: (origin, number) => {
+        this.#changedOrigins.set(origin, number);
+        if (this.#awaited && isWithin(this.#awaited, prefix.origins)) this.#stopAwaiting();
+      },
     });
-    if (!isWhole) this.#writeAllInTurn(prefix);
-    // An embedded site looks for damage in the background. A replica with Redis has done so at its start.
-    else if (!this.#options.tables.keepEntries) void this.#check(prefix);
-    this.indexBuilder.begin(prefix.documents);
-    this.#schedule();
   }
 
   /**
@@ -129,6 +174,36 @@ export class TableWriter {
     if (this.#isWhole) await this.#inTurn(() => this.#writeChanged());
   }
 
+  /**
+   * P34. Settles once a start from the table would have all that is applied now; undefined if that is so already.
+   * @throws {StoreUnavailableError} the disk takes nothing, or the replica stops
+   */
+  store(): Promise<void> | undefined {
+    const entries = this.#entries;
+    const position = this.#prefix?.head.position ?? 0;
+    if (entries === undefined || entries.has(position)) return undefined;
+    if (!entries.followsCheckpoint) return this.#nextCheckpoint();
+    return entries.flush().then(
+      () => (entries.has(position) ? undefined : this.#nextCheckpoint()),
+      (error: unknown) => {
+        this.#warn(error);
+        throw error;
+      },
+    );
+  }
+
+  #nextCheckpoint(): Promise<void> {
+    if (this.#stopped) return Promise.reject(stopping());
+    return new Promise((resolve, reject) => {
+      this.#onFailure.add(reject);
+      this.onceKept(() => {
+        this.#onFailure.delete(reject);
+        resolve();
+      });
+      void this.flush();
+    });
+  }
+
   /** Settles once no work is under way that was begun before this call. */
   rest(): Promise<void> {
     return this.#working;
@@ -144,12 +219,20 @@ export class TableWriter {
     await this.#working;
     // The write that made the table whole was under way, and lacks what was applied since it began.
     if (isUnfinished && this.#isWhole) await this.#writeChanged().catch((error: unknown) => this.#warn(error));
+    await this.#entries?.rest();
+    this.#fail(stopping());
+  }
+
+  #fail(error: unknown): void {
+    for (const reject of this.#onFailure) reject(error);
+    this.#onFailure.clear();
   }
 
   #warn(error: unknown): void {
     if (error instanceof StoreUnavailableError)
       this.problem = 'the disk of DATA_DIR is full or failing, so changes pile up in memory: make room';
     this.#options.logger.warn({ err: error }, 'the state could not be written to the data folder');
+    this.#fail(error);
   }
 
   #schedule(): void {
@@ -226,11 +309,13 @@ export class TableWriter {
     while (!isOver() && documents.indexes.store.changedCount > turnLimits.keysPerTurn)
       await writePart(prefix, this.#options.turns, turnLimits.keysPerTurn);
     await this.#writeKeys(prefix);
-    await this.#writeEntries(prefix);
+    if (!isOver()) await this.#entries?.flush();
     if (isOver()) return;
     for (const [origin, number] of prefix.origins) this.#changedOrigins.set(origin, number);
     await this.#writeChanged();
-    if (this.#prefix === prefix) this.#isWhole = true;
+    if (this.#prefix !== prefix) return;
+    this.#isWhole = true;
+    if (this.#onFailure.size > 0) void this.flush();
   }
 
   /** All but the newest blocks, which still change. */
@@ -240,15 +325,6 @@ export class TableWriter {
       const keys = keysIn(prefix, this.#keysFrom, keyBlocksAtOnce);
       await documents.table.write({ ...nothingBeside, documents: [], keys });
       if (this.#prefix === prefix) this.#keysFrom += keyBlocksAtOnce;
-    }
-  }
-
-  /** They are far too many for one turn, or one transaction of the disk. */
-  async #writeEntries(prefix: Prefix): Promise<void> {
-    for (const run of runsOf(this.#entriesAfter(prefix))) {
-      if (this.#prefix !== prefix || this.#stopped) return;
-      await prefix.documents.table.write({ documents: [], origins: new Map(), runs: [run], whole: undefined });
-      if (this.#prefix === prefix) this.#entriesUpTo = run.last;
     }
   }
 
@@ -267,7 +343,7 @@ export class TableWriter {
     this.#changedOrigins = new Map();
     // In one turn: all that is written is as of the head.
     const { head, closedLogs, skipped } = prefix;
-    const entries = this.#entriesAfter(prefix);
+    const entries = this.#entries;
     const documentFormat = this.#isDamaged ? undefined : newestDocumentFormat;
     const whole = {
       head,
@@ -284,7 +360,8 @@ export class TableWriter {
       this.#writing = given.documents.length;
       await writeGiven(prefix, this.#options.turns, given, { origins, keys, whole }, entries);
       this.problem = undefined;
-      if (this.#prefix === prefix) [this.#entriesUpTo, this.#keysFrom] = [head.position, newest];
+      entries?.checkpointed(head.position);
+      if (this.#prefix === prefix) this.#keysFrom = newest;
     } catch (error) {
       if (this.#prefix === prefix) this.#takeBack(origins);
       this.#onceKept.unshift(...onceKept);
@@ -307,11 +384,9 @@ export class TableWriter {
     for (const [origin, number] of origins)
       if (!this.#changedOrigins.has(origin)) this.#changedOrigins.set(origin, number);
   }
-
-  #entriesAfter(prefix: Prefix): readonly LogEntry[] {
-    return this.#options.tables.keepEntries ? prefix.kept.after(this.#entriesUpTo) : [];
-  }
 }
+
+const stopping = () => new StoreUnavailableError('this replica is stopping');
 
 const keysIn = ({ idempotencyKeys: keys }: Prefix, from: number, limit?: number): TableKeys => ({
   blocks: keys.blocksFrom(from, limit),
@@ -336,7 +411,7 @@ export async function writePart(prefix: Prefix, turns: Turns, records?: number, 
     indexRecords: store.give(records ?? store.excess),
     loaded,
   };
-  await writeGiven(prefix, turns, given, nothingBeside, []);
+  await writeGiven(prefix, turns, given, nothingBeside);
 }
 
 type Loaded = readonly TableDocument[];
@@ -348,16 +423,17 @@ interface Given {
   readonly loaded?: Loaded;
 }
 
-/** @param beside what is written with it, besides the entries of the log */
+/** @param beside what is written with it @param entries writes the entries of the log, which go first */
 async function writeGiven(
   { documents }: Prefix,
   turns: Turns,
   given: Given,
   beside: Omit<TableChange, 'documents' | 'runs'>,
-  entries: readonly LogEntry[],
+  entries?: EntryWriter,
 ): Promise<void> {
   try {
-    await documents.table.write({ ...beside, ...(await turns.inBackground(encoded(given, entries))) });
+    const [records] = await Promise.all([turns.inBackground(encoded(given)), entries?.flush()]);
+    await documents.table.write({ ...beside, ...records, runs: [] });
   } catch (error) {
     documents.notWritten();
     documents.indexes.store.notWritten();
@@ -367,13 +443,8 @@ async function writeGiven(
   await turns.inBackground(documents.written());
 }
 
-function* encoded(given: Given, entries: readonly LogEntry[]): Steps<Omit<TableChange, 'origins' | 'whole'>> {
+function* encoded(given: Given): Steps<Pick<TableChange, 'documents' | 'indexRecords'>> {
   const documents = (yield* mapped(given.documents, tableDocument, 1)).concat(given.loaded ?? []);
   const indexRecords = yield* mapped(given.indexRecords, tableIndexRecord, 1);
-  const runs: TableRun[] = [];
-  for (const run of runsOf(entries)) {
-    runs.push(run);
-    yield;
-  }
-  return { documents, indexRecords, runs };
+  return { documents, indexRecords };
 }

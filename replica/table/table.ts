@@ -88,7 +88,7 @@ export interface Tables {
 export interface LoadedTable extends Omit<TableEnd, 'keptFrom'> {
   readonly table: DocumentTable;
   readonly origins: ReadonlyMap<Origin, number>;
-  /** The newest of the log, as far as they are kept, rising. */
+  /** The newest of the log, as far as they are kept, rising. The last ones may lie after the head. */
   readonly runs: readonly TableRun[];
   /** The blocks of idempotency keys (P88), in the order of their numbers. */
   readonly keys: Iterable<StoredKeyBlock>;
@@ -116,12 +116,12 @@ export interface TableChange {
   readonly documents: readonly TableDocument[];
   /** Last numbers of those that changed. */
   readonly origins: ReadonlyMap<Origin, number>;
-  /** Entries of the log, up to the head if this makes a whole; they follow on those that were given before. */
+  /** Entries of the log, which follow on those that were given before. They may lie after the table's head. */
   readonly runs: readonly TableRun[];
   readonly keys?: TableKeys;
   /** Undefined, if this makes a whole: its indexes are not as of there, and are not loaded again. */
   readonly indexRecords?: readonly TableIndexRecord[];
-  /** With this change the table is as of there. Undefined: it is a part of a whole that is not complete yet. */
+  /** With this change the table is as of there. Undefined: it has only runs, or the table is not whole yet. */
   readonly whole: TableEnd | undefined;
 }
 

@@ -8,13 +8,16 @@ import { hubRequestIn, hubRequestsCollection } from '../sites/requests/request-r
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
+import type { Durability } from '../sync/durability.ts';
 import type { IdempotentRequests } from './idempotent-requests.ts';
 
 export class KeyWatches implements ShownKeys, StateWatcher {
   readonly #requests: IdempotentRequests;
+  readonly #durability: Durability;
   readonly #byClient = new Map<string | undefined, Set<KeyListener>>();
 
-  constructor(state: ReplicaState, requests: IdempotentRequests) {
+  constructor(state: ReplicaState, requests: IdempotentRequests, durability: Durability) {
+    this.#durability = durability;
     this.#requests = requests;
     state.watch(this);
   }
@@ -25,6 +28,10 @@ export class KeyWatches implements ShownKeys, StateWatcher {
 
   reachBackTo(stamp: number): boolean {
     return this.#requests.reachBackTo(stamp);
+  }
+
+  flushed(): Promise<void> | undefined {
+    return this.#durability.flushed();
   }
 
   watch(client: string, listener: KeyListener): Disposable {

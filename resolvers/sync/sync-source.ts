@@ -272,11 +272,23 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.#sentBytes += bytes - room.bytes;
     const hasUnsent = isFull || this.#feeds.some((feed) => feed.hasUnsent);
     const isWhole = !hasUnsent && !this.#feeds.some(({ differs }) => differs);
-    this.#state = isWhole ? this.#wholeEvent(taken) : this.#partialEvent(taken, hasUnsent);
+    const event = isWhole ? this.#wholeEvent(taken) : this.#partialEvent(taken, hasUnsent);
+    this.#state = event;
     this.#opening = undefined;
     // Another event follows a partial event, even if no row is left.
     this.#notes = isWhole ? undefined : [];
-    this.#listener?.next(this.#state);
+    return this.#offer(event);
+  }
+
+  #offer(event: SyncEvent): Promise<void> | undefined {
+    const offer = () => {
+      if (this.#state === event) this.#listener?.next(event);
+    };
+    // The device deletes the operations that the event includes, so the event counts as their answer (P34).
+    const flushed = event.included && this.replica.keys.flushed();
+    if (flushed) return flushed.then(offer);
+    offer();
+    return undefined;
   }
 
   *#pageOf(feed: ScopeFeed): Steps<void> {

@@ -21,6 +21,11 @@ export interface SettingOptions {
    * the log.
    */
   readonly redisUrl?: string | undefined;
+  /**
+   * `true` says that Redis loses no answered write, even in a crash or a failover, so that a replica need not flush it
+   * too.
+   */
+  readonly redisIsDurable?: boolean | undefined;
   /** A bucket that keeps the snapshots of the site in place of Redis: `s3://bucket/prefix`. */
   readonly snapshotStore?: string | undefined;
   /** The bucket that the snapshots move out of, into Redis or into another bucket. */

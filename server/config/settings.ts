@@ -141,6 +141,12 @@ export const commonSettings = {
     help: 'The Redis that holds the log of a site of several replicas: `redis://host:6379`. Without it, the data folder holds the log.',
     see: 'redis.md',
   },
+  redisIsDurable: {
+    variable: 'REDIS_IS_DURABLE',
+    kind: trueOrFalse,
+    help: '`true` says that Redis loses no answered write, even in a crash or a failover, so that a replica need not flush it too.',
+    see: 'redis.md#durability',
+  },
   snapshotBucket: {
     variable: 'SNAPSHOT_STORE',
     kind: bucketAddress,

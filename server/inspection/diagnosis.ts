@@ -12,7 +12,8 @@ import { TooLateFile } from '../../replica/lmdb/too-late.ts';
 import { decodeManifest } from '../../replica/log/manifest.ts';
 import type { Generation } from '../../replica/log/snapshots.ts';
 import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
-import { serverFaults } from '../../replica/redis/connection/server-faults.ts';
+import { fieldsOf, serverFaults, settingsOf } from '../../replica/redis/connection/server-faults.ts';
+import { durabilityOf } from '../../replica/redis/durability.ts';
 import { keysOf } from '../../replica/redis/keys.ts';
 import { memoryLimitIn } from '../../replica/redis/memory.ts';
 import type { PeerStatus, ReplicaStatus } from '../../replica/status.ts';
@@ -21,6 +22,7 @@ import type { Configuration } from '../config/configuration.ts';
 import type { Environment } from '../config/kinds.ts';
 import { isOpen } from '../identity/settings.ts';
 import { readEndpoint } from '../sinks/webhook.ts';
+import { judgeDurability } from './durability-findings.ts';
 import { advice, clockToleranceSeconds, counted, fault, good } from './findings.ts';
 import { judgeHistoryOption } from './history-findings.ts';
 import { judgeSpokeSecret } from './link-findings.ts';
@@ -129,7 +131,8 @@ async function diagnoseTooLate({ dataFolder }: Configuration): Promise<readonly 
   }
 }
 
-async function diagnoseRedis(url: string, { namespace, snapshotBucket }: Configuration): Promise<readonly Finding[]> {
+async function diagnoseRedis(url: string, configuration: Configuration): Promise<readonly Finding[]> {
+  const { namespace, snapshotBucket } = configuration;
   const address = parseRedisUrl(url);
   const place = `Redis at ${describeAddress(address)}`;
   const keys = keysOf(namespace, address.database);
@@ -164,7 +167,8 @@ async function diagnoseRedis(url: string, { namespace, snapshotBucket }: Configu
       ...judgeInfo(fieldsOf(info), Date.now()),
       ...(settings === undefined
         ? [advice('The user of REDIS_URL may not read the settings of Redis: compare them with docs/guide/redis.md')]
-        : judgeSettings(new Map(pairsOf(settings)))),
+        : judgeSettings(settingsOf(settings))),
+      judgeDurability(await durabilityOf(redis, address), configuration),
       ...(snapshotBucket ? [] : judgeRoom(generation?.bytes ?? 0, memoryLimitIn(info))),
       ...(await ofBucket(position === null ? 'ABSENT' : hasGrown ? 'GROWN' : 'UNCHANGED')),
     ];
@@ -212,43 +216,13 @@ export function judgeInfo(info: ReadonlyMap<string, string>, now: number): reado
   return found;
 }
 
-/** @param settings as Redis' CONFIG GET gives them */
-export function judgeSettings(settings: ReadonlyMap<string, string>): readonly Finding[] {
-  return [...judgeDurability(settings), ...judgeStreamNodes(settings)];
-}
-
 /**
  * Redis frees a trimmed entry only with its whole node of the stream. An erasure pads its entry to end the node, which
  * fails if nodes are too large.
+ * @param settings as Redis' CONFIG GET gives them
  */
-function judgeStreamNodes(settings: ReadonlyMap<string, string>): readonly Finding[] {
+export function judgeSettings(settings: ReadonlyMap<string, string>): readonly Finding[] {
   const bytes = Number(settings.get('stream-node-max-bytes'));
   const text = `Erased values may stay in Redis' memory and files (stream-node-max-bytes ${bytes}): set it to 4096, and repeat the last erasure, if any`;
   return bytes === 0 || bytes > forgettingLimits.paddingBytes ? [advice(text)] : [];
-}
-
-function judgeDurability(settings: ReadonlyMap<string, string>): readonly Finding[] {
-  const [file, flush] = [settings.get('appendonly'), settings.get('appendfsync')];
-  if (file !== 'yes') {
-    return [fault('Redis keeps the log in memory only (appendonly no): a restart loses writes. Set appendonly to yes')];
-  }
-  if (settings.get('no-appendfsync-on-rewrite') === 'yes') {
-    return [fault('While Redis rewrites its file, a power loss loses writes: set no-appendfsync-on-rewrite to no')];
-  }
-  return flush === 'always'
-    ? [good('Redis has every write on its disk before it answers (appendfsync always)')]
-    : [
-        advice(
-          `A power loss may lose the last seconds of writes (appendfsync ${flush}): set it to always if that matters`,
-        ),
-      ];
-}
-
-const fieldsOf = (info: string): ReadonlyMap<string, string> =>
-  new Map([...info.matchAll(/^(\w+):(.*?)\r?$/gm)].map(([, name = '', value = '']) => [name, value]));
-
-/** @param reply names and values by turns, or an object, by the version of the protocol */
-function pairsOf(reply: unknown): readonly (readonly [string, string])[] {
-  const texts = Array.isArray(reply) ? reply.map(String) : Object.entries(Object(reply)).flat().map(String);
-  return texts.flatMap((name, index) => (index % 2 === 0 ? [[name, texts[index + 1] ?? ''] as const] : []));
 }

@@ -94,10 +94,10 @@ it('Doctor names each setting of Redis that may lose the log, and its remedy', a
   });
   const { code, output } = await runDoctor({ REDIS_URL: redis.url }, 'http://127.0.0.1:9');
   expect(output).toMatch(/✗ .*set maxmemory-policy to noeviction, not allkeys-lru/);
-  expect(output).toMatch(/✗ .*Set appendonly to yes/);
+  expect(output).toMatch(/✓ This replica flushes each write itself, as Redis has appendonly no, not yes/);
   expect(output).toMatch(/✓ Snapshots and the log need up to 17 MB of the 1,074 MB that Redis may use/);
   expect(output).toMatch(/! No running server was examined/);
-  expect(output).toMatch(/\n2 faults\n$/);
+  expect(output).toMatch(/\n1 fault\n$/);
   expect(code).toBe(1);
 });
 
@@ -173,11 +173,6 @@ it('Doctor judges clocks, memory, failed writes and slow flushes', () => {
     expect.stringContaining('95 % of its maxmemory'),
     expect.stringContaining('aof_last_write_status'),
   ]);
-  const kindOf = (settings: Readonly<Record<string, string>>) =>
-    judgeSettings(new Map(Object.entries({ appendonly: 'yes', ...settings }))).map(({ kind }) => kind);
-  expect(kindOf({ appendfsync: 'always' })).toEqual(['good']);
-  expect(kindOf({ appendfsync: 'everysec' })).toEqual(['advice']);
-  expect(kindOf({ appendfsync: 'always', 'no-appendfsync-on-rewrite': 'yes' })).toEqual(['fault']);
 });
 
 it('Doctor names a size of stream nodes that keeps erased values', async () => {
@@ -186,7 +181,7 @@ it('Doctor names a size of stream nodes that keeps erased values', async () => {
   const { output } = await runDoctor({ REDIS_URL: redis.url }, server.url);
   expect(output).toMatch(/! Erased values .*stream-node-max-bytes 0.*set it to 4096/);
   const count = (bytes: string) => judgeSettings(new Map([['stream-node-max-bytes', bytes]])).length;
-  expect(['4096', '8192', '8193'].map(count)).toEqual([1, 1, 2]);
+  expect(['4096', '8192', '8193'].map(count)).toEqual([0, 0, 1]);
 });
 
 it('Doctor warns of the memory of Redis while the site can still double, and names the remedy', () => {

@@ -156,7 +156,11 @@ it('N3: names a damaged chunk and takes the generation before, while an empty re
   await lose(lost);
   const Key = (await keysUnder('damaged/logs/')).find((key) => key.endsWith(`${newest}/0`));
   await bucket.client.send(new PutObjectCommand({ Bucket: bucket.name, Key, Body: 'rot' }));
-  const configuration = readConfiguration({ ...settings, DATA_DIR: '', PORT: '0' }, 'test', root);
+  const configuration = readConfiguration(
+    { ...settings, DATA_DIR: '', REDIS_IS_DURABLE: 'true', PORT: '0' },
+    'test',
+    root,
+  );
   const system = openSystem('silent');
   const warn = vi.fn();
   const logger = Object.assign(system.logger, { warn });

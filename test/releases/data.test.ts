@@ -84,7 +84,7 @@ describe.each(releases())('what %s stored', (release) => {
     await using stored = await openSite(release, site, redis);
     await using server = await stored.serve();
     await expect.poll(() => server.run('{ replica { unsent } }')).toEqual({ replica: { unsent: 0 } });
-    await using other = await stored.serve({ DATA_DIR: '', REPLICA_ID: 'other' });
+    await using other = await stored.serve({ DATA_DIR: '', REDIS_IS_DURABLE: 'true', REPLICA_ID: 'other' });
     await expectAnswers(other, site);
     // 7.5, then 100 at each of two replicas that were cut off, and 1,000 in the journal; later releases
     // add 1 with a key.

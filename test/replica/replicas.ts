@@ -101,7 +101,7 @@ export async function openEmbedded(
 export interface OnRedis {
   readonly url: string;
   readonly name: string;
-  /** The data folder; undefined for a replica without a disk. */
+  /** The data folder; undefined for a replica without a disk, which takes any Redis for durable. */
   readonly path: string | undefined;
   /** Whether to return before the replica is ready. */
   readonly early?: boolean;
@@ -123,7 +123,7 @@ export async function openOnRedis({
 }: OnRedis): Promise<OpenReplica> {
   const folder =
     path === undefined ? undefined : await openDataFolder({ turns, path, kind: 'REPLICA', namespace: 'test' });
-  const site = openRedisSite({ url, namespace: 'test', logger: quiet });
+  const site = openRedisSite({ url, namespace: 'test', logger: quiet, isDurable: path === undefined });
   const timing = { heartbeatMilliseconds: 100, retryMilliseconds: [50, 200], ...more } as const;
   const { log, snapshots, gossip } = site;
   const journal = folder?.journal;

@@ -207,7 +207,7 @@ describe('an inspection', () => {
     expect(JSON.stringify(seen)).not.toContain(password);
     expect(seen.place).toBe(`127.0.0.1:${redis.port}`);
     expect(seen.schedules).toEqual([{ name: 'hourly', pattern: '0 * * * * UTC', problem: 'the mail server is down' }]);
-    expect(seen.findings).toContainEqual({ kind: 'fault', text: expect.stringContaining('Set appendonly to yes') });
+    expect(seen.findings).toContainEqual({ kind: 'good', text: expect.stringContaining('flushes each write itself') });
     const peer = { id: expect.stringMatching(/^a\./), unsent: 0, release, oldestFormat: 1, newestFormat: 7 };
     expect(seen.replicas).toMatchObject([{ id: expect.stringMatching(/^b\./), state: 'CONNECTED' }, peer]);
     for (const site of [a, b]) await site.close();

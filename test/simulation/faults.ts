@@ -31,6 +31,7 @@ export type FaultName =
   | 'redisWipe'
   | 'redisRollback'
   | 'redisSplit'
+  | 'powerLoss'
   | 'saveAll'
   | 'restoreAll';
 
@@ -262,6 +263,9 @@ export class Faults {
         });
         return;
       }
+      case 'powerLoss':
+        this.#losePower();
+        return;
       case 'saveAll':
         if (!machine.disk || !server.redis.head()) return;
         this.#whole = { machine, saved: server.save(), disk: machine.disk.contents };
@@ -276,6 +280,14 @@ export class Faults {
         this.#startLater(restored);
       }
     }
+  }
+
+  #losePower(): void {
+    const { servers, machines, trace } = this.#world;
+    if (servers.size > 1) return;
+    trace.add('schedule', () => 'cuts the power');
+    this.#world.losePower(this.#saved.at(-1) ?? emptyServer);
+    for (const machine of machines) this.#startLater(machine);
   }
 
   /**
@@ -352,6 +364,7 @@ function entriesOf(weights: Weights): readonly (readonly [FaultName, number])[] 
     'redisWipe',
     'redisRollback',
     'redisSplit',
+    'powerLoss',
     'saveAll',
     'restoreAll',
   ];

@@ -93,6 +93,7 @@ export const kinds: readonly Kind[] = [
       redisWipe: 2,
       redisRollback: 3,
       redisSplit: 3,
+      powerLoss: 1,
       saveAll: 1,
       restoreAll: 1,
       ...passing,

@@ -7,12 +7,15 @@ import { decodeDelta } from '../../replica/codec/delta-codec.ts';
 import type { Delta } from '../../replica/crdt/delta.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Origin } from '../../replica/crdt/version.ts';
+import { deltasOf } from '../../replica/log/entry.ts';
 import type { JournaledTransaction } from '../../replica/log/journal.ts';
+import { decodeRun } from '../../replica/log/run.ts';
 import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Missing, PreparedTransaction } from '../../replica/state/prefix/prefix.ts';
 import type { DiskContents } from './disk.ts';
 import { eventCollection, type Oracle } from './oracle.ts';
+import type { KeptContents } from './tables.ts';
 
 /**
  * `open`: commit was not called, so nobody may ever see the write. `committing`: no answer yet. `refused`: the answer
@@ -248,11 +251,17 @@ export function eventOfTransaction({ bytes }: JournaledTransaction): string | un
   return known.event;
 }
 
-/** The events in the journal and in a complete checkpoint. */
+/** The events in the journal, in a complete checkpoint, and in the entries after that. */
 export function eventsOn({ transactions, kept }: DiskContents): readonly (string | undefined)[] {
   const documents = kept.whole ? [...kept.documents.values()] : [];
   const events = documents.filter(({ collection, state }) => collection === eventCollection && state !== undefined);
-  return [...transactions.map(eventOfTransaction), ...events.map(({ id }) => id)];
+  return [...transactions.map(eventOfTransaction), ...events.map(({ id }) => id), ...eventsAfterCheckpoint(kept)];
+}
+
+function eventsAfterCheckpoint({ whole, runs }: KeptContents): readonly (string | undefined)[] {
+  if (!whole) return [];
+  const entries = runs.filter(({ last }) => last > whole.head.position).flatMap(({ bytes }) => decodeRun(bytes));
+  return entries.flatMap((entry) => deltasOf(entry).map(eventOf));
 }
 
 /** The event in a transaction. */

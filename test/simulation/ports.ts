@@ -4,7 +4,7 @@ import { logLimits } from '../../common/limits/log.ts';
 import { redisLimits } from '../../common/limits/redis.ts';
 import type { Gossip } from '../../replica/gossip/gossip.ts';
 import { baseFormat, type FormatRange, firstFormat } from '../../replica/log/formats.ts';
-import type { Log } from '../../replica/log/log.ts';
+import type { Log, LogDurability } from '../../replica/log/log.ts';
 import type { Snapshots } from '../../replica/log/snapshots.ts';
 import type { Connection } from './connection.ts';
 import type { SimulatedRedis } from './redis.ts';
@@ -12,8 +12,15 @@ import type { SimulatedRedis } from './redis.ts';
 /** An unanswered read ends with its connection, which is given up for silence long before the deadline of a read. */
 const silentReadMilliseconds = redisLimits.redisSilenceMilliseconds + redisLimits.redisProbeMilliseconds;
 
+export const durable: LogDurability = { kind: 'durable' };
+export const volatile: LogDurability = { kind: 'volatile', cause: 'Redis has appendonly no, not yes' };
+
 /** @param known the site's format, if the log has been read before */
-export function logOver(connection: Pick<Connection, 'request' | 'watch'>, known = firstFormat): Log {
+export function logOver(
+  connection: Pick<Connection, 'request' | 'watch'>,
+  known = firstFormat,
+  durability = durable,
+): Log {
   const write = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
     connection.request(logLimits.appendDeadlineMilliseconds, perform);
   const read = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
@@ -27,6 +34,7 @@ export function logOver(connection: Pick<Connection, 'request' | 'watch'>, known
   };
   return {
     storage: 'REDIS',
+    durability,
     problem: undefined,
     get format() {
       return format;
@@ -108,6 +116,7 @@ async function ofEach(chunks: number, one: (index: number) => Promise<boolean>):
 }
 
 /** @param reads the formats that the version reads */
-export function portsOver(connection: Connection, reads: FormatRange) {
-  return { reads, log: logOver(connection), snapshots: snapshotsOver(connection), gossip: gossipOver(connection) };
+export function portsOver(connection: Connection, reads: FormatRange, durability = durable) {
+  const log = logOver(connection, firstFormat, durability);
+  return { reads, log, snapshots: snapshotsOver(connection), gossip: gossipOver(connection) };
 }

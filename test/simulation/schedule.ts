@@ -85,6 +85,7 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
   const operator = hasBucket(seed) ? new BucketOperator(world, seed, canRollBack(kind)) : undefined;
   world.bucketOperator = operator;
   world.keepsPrefix = random.chance(0.7);
+  world.isRedisVolatile = seed % 7 < 4;
   world.contextMilliseconds = random.pick([60_000, 60_000, 3_000]);
   const count = 2 + random.below(3);
   for (let index = 0; index < count; index += 1)

@@ -119,6 +119,8 @@ export interface SiteOptions {
   readonly reads?: FormatRange;
   /** Whether disks hold checkpoints beside journals; true by default. */
   readonly keepsPrefix?: boolean;
+  /** P34. Whether Redis is not known to be durable; false by default. */
+  readonly isRedisVolatile?: boolean;
   /** Whether the world keeps its trace, which has the warnings of the replicas. */
   readonly isTraced?: boolean;
 }
@@ -130,11 +132,13 @@ export async function simulate({
   snapshots = {},
   keepsPrefix = true,
   reads = readableFormats,
+  isRedisVolatile = false,
   isTraced = false,
 }: SiteOptions) {
   const world = new World({ seed, isTraced });
   world.snapshotTiming = snapshots;
   world.keepsPrefix = keepsPrefix;
+  world.isRedisVolatile = isRedisVolatile;
   const a = new SimulatedReplica(world, world.addMachine({ disk: disks }));
   const b = new SimulatedReplica(world, world.addMachine({ disk: disks }));
   for (const replica of [a, b]) {

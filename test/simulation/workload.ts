@@ -346,6 +346,7 @@ export function checkAnswered(world: World, machine: Machine, { replica, observe
   // If the answer came late, the log may have lost the write meanwhile.
   if (!world.ledger.wasEverLogged(id) && !isJournaled)
     world.violation(machine.name, `answered ${id}, which is neither in the log nor in the journal`);
+  world.checkFlushed(machine, id);
 }
 
 function outcomeOf(world: World, machine: Machine, { id, outcome }: Operation, error: unknown): 'refused' | 'unknown' {

@@ -17,7 +17,7 @@ import { Machine, MachineClock, type Running } from './machine.ts';
 import { Observer } from './observer.ts';
 import { attendTo } from './operator.ts';
 import { eventCollection, type Oracle, type OracleObserver } from './oracle.ts';
-import { portsOver } from './ports.ts';
+import { durable, portsOver, volatile } from './ports.ts';
 import { Process } from './process.ts';
 import { Random } from './random.ts';
 import type { ReaderThatLeft } from './returning-reader.ts';
@@ -75,6 +75,8 @@ export class World {
   isHeavy = false;
   /** Whether replicas with a disk write checkpoints. */
   keepsPrefix = true;
+  /** P34. Whether Redis is not known to be durable. Replicas without checkpoints have REDIS_IS_DURABLE all the same. */
+  isRedisVolatile = false;
   /** When snapshots are due, and how long new logs, leases and old chunks are kept. */
   snapshotTiming: SnapshotTiming = {};
   /** Undefined if the site never has a bucket. */
@@ -122,6 +124,18 @@ export class World {
     return machine;
   }
 
+  /** P34. Whether the replica of a machine flushes each write before it answers. */
+  flushesAt({ disk }: Machine): boolean {
+    return this.isRedisVolatile && this.keepsPrefix && disk !== undefined;
+  }
+
+  /** P34. Call it when a replica has answered the write of an event. */
+  checkFlushed(machine: Machine, event: string): void {
+    if (!machine.disk || !this.flushesAt(machine) || this.ledger.isLost(event)) return;
+    if (!eventsOn(machine.disk.contents).includes(event))
+      this.violation(machine.name, `has answered ${event}, and its disk lacks it`);
+  }
+
   start(machine: Machine): Running {
     if (machine.running) throw new Error(`${machine.name} runs already`);
     const { scheduler, random, ledger, sizes } = this;
@@ -133,7 +147,7 @@ export class World {
       machine.disk && new SimulatedJournal(machine.disk, process, scheduler, random, () => this.#checkDisks());
     const replica = openReplica({
       name: machine.replicaName,
-      ...portsOver(connection, machine.reads),
+      ...portsOver(connection, machine.reads, this.flushesAt(machine) ? volatile : durable),
       ...this.bucketOperator?.optionsOf(process),
       journal,
       tables: (this.keepsPrefix && journal?.tables) || memoryTables,
@@ -206,6 +220,12 @@ export class World {
     this.server.setBack(saved);
     this.#reassess();
     this.server.start();
+  }
+
+  /** All machines die at one moment, and Redis comes back with an earlier copy of its data. */
+  losePower(saved: SavedServer): void {
+    for (const machine of this.machines) this.crash(machine);
+    this.rollBack(saved);
   }
 
   /** Splits Redis into two masters with the same contents. @param goes whether a machine uses the new one */

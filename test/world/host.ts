@@ -4,7 +4,7 @@ import { silentLogger } from '../servers/silent-logger.ts';
 import { Connection, goodConditions, type Link } from '../simulation/connection.ts';
 import { Disk, SimulatedJournal } from '../simulation/disk.ts';
 import { MachineClock } from '../simulation/machine.ts';
-import { portsOver } from '../simulation/ports.ts';
+import { durable, portsOver } from '../simulation/ports.ts';
 import { Process } from '../simulation/process.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Sizes } from '../simulation/sizes.ts';
@@ -26,6 +26,8 @@ export class Host {
   readonly link: Link<SiteRedis>;
   readonly random: Random;
   disk = new Disk();
+  /** What the next process learns of its Redis. */
+  redisDurability = durable;
   blobs = new MemoryBlobs(() => this.clock.now());
   readonly #world: Surroundings;
   #running: HostProcess | undefined;
@@ -51,7 +53,7 @@ export class Host {
     const connection = new Connection({ scheduler, random, link, process });
     const journal = new SimulatedJournal(this.disk, process, scheduler, random, () => {});
     const openStore = async (options: StoreOptions): Promise<Store> => {
-      const ports = portsOver(connection, options.reads ?? readableFormats);
+      const ports = portsOver(connection, options.reads ?? readableFormats, this.redisDurability);
       const replica = openReplica({
         name,
         timers: process.timers,

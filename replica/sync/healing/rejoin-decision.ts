@@ -55,9 +55,3 @@ export function decideRejoin(own: OwnHistory, there: Found | undefined): 'load' 
   const ancestors = new Set(own.closedLogs.filter(isAncestor).map(({ log }) => log));
   return closedLogs.some((closed) => isAncestor(closed) && ancestors.has(closed.log)) ? 'load' : 'stop';
 }
-
-/** Whether a history with the origins `all` has all that one with the origins `some` has. */
-export function isWithin(some: ReadonlyMap<Origin, number>, all: ReadonlyMap<Origin, number>): boolean {
-  for (const [origin, number] of some) if (number > (all.get(origin) ?? 0)) return false;
-  return true;
-}

@@ -8,7 +8,7 @@
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
 import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import { showsSame } from '../../crdt/document.ts';
-import type { Head } from '../../crdt/version.ts';
+import { type Head, isWithin } from '../../crdt/version.ts';
 import { pause } from '../../environment/timers.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { KeptTransaction } from '../../history/kept-entries.ts';
@@ -24,7 +24,7 @@ import { LoadInterrupted, type LoadParts, loadStored, readManifest } from '../sn
 import { LogAhead } from '../snapshots/log-ahead.ts';
 import { PagesInMemory } from '../snapshots/saved-pages.ts';
 import { type HealParts, heal } from './heal.ts';
-import { type Beginning, beginningsOf, decideRejoin, type Found, isWithin } from './rejoin-decision.ts';
+import { type Beginning, beginningsOf, decideRejoin, type Found } from './rejoin-decision.ts';
 
 type Key = readonly [collection: string, id: string];
 
@@ -52,6 +52,8 @@ export interface RejoinHost {
   pause(problem: string): void;
   /** The log continues at this replica's head after all. */
   goOn(): void;
+  /** Settles once another state may be loaded beside the present one. */
+  makeRoom(): Promise<void>;
   /** Prepares a swap without a list of the documents that differ. */
   prepareSwap(prefix: Prefix): Steps<void>;
   /**
@@ -244,6 +246,7 @@ export class Rejoin {
     const own = state.prefix;
     // Do not load everything again until this replica can append what the log lacks.
     if (this.#lacks && !own.kept.lackingFrom(await log.origins())) return false;
+    await host.makeRoom();
     const loaded = await loadStored(this.#options, head);
     host.learned(loaded.manifest);
     if (loaded.missing !== undefined) host.missing(loaded.missing);

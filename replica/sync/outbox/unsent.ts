@@ -8,6 +8,7 @@ import type { Origin } from '../../crdt/version.ts';
 import { isConditional, type StagedTransaction } from '../../history/staged.ts';
 import type { Journal } from '../../log/journal.ts';
 import type { OwnWrites, Shown } from '../../state/roles.ts';
+import type { Durability } from '../durability.ts';
 import { Pending } from './pending.ts';
 import { Returned } from './returned.ts';
 import { isAnswered, nextStage, type Stage, type StageEvent, type Waiting } from './waiting.ts';
@@ -33,8 +34,8 @@ export class Unsent implements OwnWrites {
   lateCount = 0;
 
   /** @param journal undefined without a disk */
-  constructor(journal: Journal | undefined, logger: Logger) {
-    this.#returned = new Returned(journal, logger);
+  constructor(journal: Journal | undefined, logger: Logger, durability: Pick<Durability, 'flushed'>) {
+    this.#returned = new Returned(journal, logger, durability);
   }
 
   get isEmpty(): boolean {

@@ -255,7 +255,7 @@ async function follow(
     ) {
       for (const entry of entries) {
         // The load pauses between turns, as the replica may still be serving its former state.
-        await turns.inBackground(apply(prefix, entry, labels));
+        await turns.inBackground(applyEntry(prefix, entry, labels));
         await followed?.();
         advanced?.(() => `reading the log: at position ${prefix.head.position}`);
       }
@@ -293,7 +293,8 @@ async function readNext(log: GenerationParts['log'], head: Head): Promise<readon
   return entries;
 }
 
-function* apply(prefix: Prefix, entry: LogEntry, labels: ChunkLabels | undefined): Steps<void> {
+/** @throws {LogReplacedError} the entry does not follow the head */
+export function* applyEntry(prefix: Prefix, entry: LogEntry, labels?: ChunkLabels): Steps<void> {
   if (entry.first !== prefix.head.position + 1 || entry.before !== prefix.head.mark)
     throw new LogReplacedError(`nothing follows on position ${prefix.head.position}`);
   const { transactions } = yield* prefix.prepare(entry, undefined, { contained: labels });

@@ -1,7 +1,7 @@
 /** Starts from the replica's checkpoint (P33): for its site, the restart is only a pause. */
 import { isUndecodable, LogUnavailableError, UnknownFormatError } from '../../../common/errors.ts';
 import { newestDocumentFormat } from '../../codec/document-codec.ts';
-import type { Head, Origin } from '../../crdt/version.ts';
+import { type Head, isWithin, type Origin } from '../../crdt/version.ts';
 import { Backoff, pause, type Timers } from '../../environment/timers.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import type { EarlierEntries } from '../../history/kept-entries.ts';
@@ -9,15 +9,21 @@ import { deltasOf } from '../../log/entry.ts';
 import { checkFormat, type FormatRange } from '../../log/formats.ts';
 import type { JournaledTransaction } from '../../log/journal.ts';
 import type { LogEntry } from '../../log/log.ts';
-import { decodeRun } from '../../log/run.ts';
+import { decodeRun, entriesFollowing } from '../../log/run.ts';
 import type { GenerationName } from '../../log/snapshots.ts';
 import { everything } from '../../query/filters/selection.ts';
 import { Prefix } from '../../state/prefix/prefix.ts';
 import { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import { inRanges } from '../../state/prefix/states.ts';
 import type { LoadedTable, TableRun } from '../../table/table.ts';
-import { isWithin } from '../healing/rejoin-decision.ts';
-import { type LoadedPrefix, LoadInterrupted, type LoadParts, readManifest, readTail } from '../snapshots/load.ts';
+import {
+  applyEntry,
+  type LoadedPrefix,
+  LoadInterrupted,
+  type LoadParts,
+  readManifest,
+  readTail,
+} from '../snapshots/load.ts';
 import type { TableWriter } from '../table-writer.ts';
 
 export interface DiskStartParts extends LoadParts {
@@ -87,7 +93,8 @@ export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix
 }
 
 /**
- * Opens the checkpoint. If it is damaged, the replica loads its state from the site.
+ * Opens the checkpoint, and applies the entries that were flushed after it (P34). If it is damaged, the replica loads
+ * its state from the site.
  * @param mayCheckLater whether documents that decoded when they were written need not be compared with their checksums
  * now
  * @throws {UnknownFormatError} another version wrote the checkpoint: replacing it could delete the only copy
@@ -101,7 +108,9 @@ export async function loadKept(
     const loaded = await tables.load();
     if (!loaded) return undefined;
     const prefix = await prefixOfTable(parts, loaded, mayCheckLater);
-    tableWriter.begin(prefix, true);
+    const later = entriesFollowing(loaded.head, loaded.runs);
+    tableWriter.begin(prefix, true, later.at(-1)?.last);
+    for (const entry of later) await parts.turns.inBackground(applyEntry(prefix, entry));
     return prefix;
   } catch (error) {
     if (error instanceof UnknownFormatError) throw new UnknownFormatError('the state in DATA_DIR', error.format);
@@ -142,6 +151,7 @@ function earlierEntries(head: Head, origins: ReadonlyMap<Origin, number>, runs: 
   const entries: LogEntry[] = [];
   let first: Head = head;
   for (const entry of newestFirst(runs)) {
+    if (entry.last > first.position) continue;
     if (entry.log !== head.log || entry.last !== first.position || entry.mark !== first.mark) break;
     entries.push(entry);
     first = { log: head.log, position: entry.first - 1, mark: entry.before };

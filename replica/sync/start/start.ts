@@ -13,8 +13,11 @@ import { type Bucket, copiesFolder } from '../../log/bucket.ts';
 import { baseFormat, checkFormat } from '../../log/formats.ts';
 import { newLogId, newSecret } from '../../log/ids.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
+import type { Log } from '../../log/log.ts';
+import { needsDisk } from '../../log/needs-disk.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Seed } from '../../table/seed.ts';
+import type { Durability } from '../durability.ts';
 import type { Peers } from '../peers.ts';
 import type { SiteFormat } from '../site-format.ts';
 import { type LoadedPrefix, LoadInterrupted, loadStored, readTail } from '../snapshots/load.ts';
@@ -51,6 +54,7 @@ export async function openPrefix(
   journaled: readonly JournaledTransaction[],
 ): Promise<LoadedPrefix> {
   const { retryMilliseconds, timers, tableWriter, seed } = options;
+  if (options.journal === undefined) await retried(options, async () => checkDurable(options.log));
   const own = await startFromDisk({ ...options, journaled });
   if (own) return own;
   if (seed) {
@@ -75,6 +79,12 @@ export async function openPrefix(
     }
     await pause(timers, backoff.next());
   }
+}
+
+/** P34. @throws {ConfigurationError} the log may lose writes @throws {LogUnavailableError} it has not told yet */
+function checkDurable({ durability }: Log): void {
+  if (durability.kind === 'unknown') throw new LogUnavailableError('its settings are not known yet', true);
+  if (durability.kind === 'volatile') throw needsDisk(durability.cause);
 }
 
 async function findLog(options: StartOptions, journalHoldsAny: boolean): Promise<Head> {
@@ -166,6 +176,7 @@ export async function unsentOf(
   journal: Journal,
   prefix: Prefix,
   seen: SeenHistories,
+  durability: Pick<Durability, 'flushed'>,
 ): Promise<readonly StagedTransaction[]> {
   const unsent: StagedTransaction[] = [];
   const returned = new Map<Origin, number>();
@@ -190,6 +201,7 @@ export async function unsentOf(
     unsent.push(recut({ ...transaction, delta }, cut));
   }
   if (late.length > 0) await journal.setAside(late);
+  if (returned.size > 0) await durability.flushed();
   for (const [origin, number] of returned) await journal.removeUpTo(origin, number);
   return unsent;
 }

@@ -59,7 +59,7 @@ describe('the page Site', () => {
     receiver.isDown = true;
     await stage.run('mutation { upsertComment(comment: { issue: "issue-01", text: "Hello" }) { __typename } }');
     await chat.getByText(`status 503: ${refusal}`).waitFor();
-    await section(page, 'Doctor').getByText('Set appendonly to yes').waitFor();
+    await section(page, 'Doctor').getByText('flushes each write itself').waitFor();
     await section(page, 'Schedules').getByText('0 3 1 1 * UTC').waitFor();
     await page.getByRole('img', { name: /^Writes per second: Site up to [^0]/ }).waitFor();
     expect(await faultsOf(page, 'site')).toEqual([]);

@@ -17,7 +17,7 @@ beforeEach(() => redis.wipe());
 afterAll(() => redis[Symbol.asyncDispose]());
 
 const join = (name: string, folder?: string, options?: StoreOptions) =>
-  open({ redisUrl: redis.url, name, folder, ...options });
+  open({ redisUrl: redis.url, redisIsDurable: folder === undefined, name, folder, ...options });
 const statesAt = ({ replica }: OpenReplica) =>
   replica.forgetting.status().replicas.map(({ name, state }) => `${name} ${state}`);
 const logOf = ({ replica }: OpenReplica) => replica.status.version[0]?.log;

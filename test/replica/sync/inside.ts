@@ -159,6 +159,9 @@ export function write(
   return { origin, number, numberBefore, bytes: encodeDelta(delta), context: head, delta };
 }
 
+/** The durability of a replica whose log loses nothing. */
+export const nothingToFlush = { flushed: () => undefined };
+
 /** A journal in memory. While it is full, it refuses transactions. */
 export class TestJournal implements Journal {
   held: JournaledTransaction[] = [];
@@ -228,7 +231,7 @@ export class Inside implements LogObserver {
     this.link = new Link({ now: () => this.statuses.push(this.link.kind) });
     const prefix = prefixAt({ log: logId, position: 0, mark: markAtStart(logId) });
     this.state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds: 1_000 });
-    this.unsent = new Unsent(journal, logger);
+    this.unsent = new Unsent(journal, logger, nothingToFlush);
     const clock = new HybridClock(() => timers.now(), 60_000);
     this.applier = new Applier({ state: this.state, own: this.unsent, clock, logger });
     const { state, applier, link, unsent } = this;

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { isWithin } from '../../../../replica/crdt/version.ts';
 import { markAtStart } from '../../../../replica/log/entry.ts';
 import type { ClosedLog, Manifest } from '../../../../replica/log/snapshots.ts';
 import { type Candidate, isFurthest } from '../../../../replica/sync/candidate.ts';
@@ -6,7 +7,6 @@ import {
   beginningsOf,
   decideRejoin,
   type Found,
-  isWithin,
   type OwnHistory,
 } from '../../../../replica/sync/healing/rejoin-decision.ts';
 

@@ -47,6 +47,7 @@ class Host implements RejoinHost {
   goOn(): void {
     this.did.push('go on');
   }
+  async makeRoom(): Promise<void> {}
   *prepareSwap(): Steps<void> {
     yield;
     this.did.push('prepare');

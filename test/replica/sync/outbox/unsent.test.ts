@@ -4,7 +4,7 @@ import { StoreUnavailableError } from '../../../../common/errors.ts';
 import type { StagedTransaction } from '../../../../replica/history/staged.ts';
 import { Unsent } from '../../../../replica/sync/outbox/unsent.ts';
 import { quiet } from '../../replicas.ts';
-import { TestJournal, write } from '../inside.ts';
+import { nothingToFlush, TestJournal, write } from '../inside.ts';
 
 /** Stands in for the state: it shows nothing, and records its calls. */
 class Shown {
@@ -23,7 +23,7 @@ class Shown {
 
 const setUp = () => {
   const journal = new TestJournal();
-  const unsent = new Unsent(journal, quiet);
+  const unsent = new Unsent(journal, quiet, nothingToFlush);
   const answers: string[] = [];
   const add = (number: number, origin = 'a') =>
     unsent.addPending(

@@ -16,7 +16,7 @@ import {
 import { TableWriter } from '../../../../replica/sync/table-writer.ts';
 import { inMemory } from '../../prefixes.ts';
 import { quiet } from '../../replicas.ts';
-import { Inside, logId, TestJournal, TestSite, write } from '../inside.ts';
+import { Inside, logId, nothingToFlush, TestJournal, TestSite, write } from '../inside.ts';
 
 const me = 'a.aaaaaaaa';
 
@@ -165,7 +165,7 @@ describe('transactions in the journal at the start', () => {
   it('are unsent if the log lacks them; the others leave the journal', async () => {
     const journal = new TestJournal();
     journal.held = [write(me, 1), write(me, 2), write(me, 3), write('b.bbbbbbbb', 1)];
-    const unsent = await unsentOf(journal, prefixOf({ [me]: 2 }), new SeenHistories());
+    const unsent = await unsentOf(journal, prefixOf({ [me]: 2 }), new SeenHistories(), nothingToFlush);
     expect(unsent.map(({ origin, number }) => `${origin} ${number}`)).toEqual([`${me} 3`, 'b.bbbbbbbb 1']);
     expect(journal.held.map(({ number }) => number)).toEqual([3, 1]);
   });
@@ -174,7 +174,7 @@ describe('transactions in the journal at the start', () => {
     const journal = new TestJournal();
     journal.held = [write(me, 1), write(me, 2), write(me, 3)];
     const skipped = [{ origin: me, after: 1, upTo: 2 }];
-    const unsent = await unsentOf(journal, prefixOf({ [me]: 2 }, skipped), new SeenHistories());
+    const unsent = await unsentOf(journal, prefixOf({ [me]: 2 }, skipped), new SeenHistories(), nothingToFlush);
     expect(unsent.map(({ number }) => number)).toEqual([3]);
     expect(journal.aside.map(({ number }) => number)).toEqual([2]);
     expect(journal.held.map(({ number }) => number)).toEqual([3]);
@@ -183,7 +183,9 @@ describe('transactions in the journal at the start', () => {
   it('are refused if their bytes are those of another transaction', async () => {
     const journal = new TestJournal();
     journal.held = [{ ...write(me, 1), bytes: write(me, 2).bytes }];
-    await expect(unsentOf(journal, prefixOf({}), new SeenHistories())).rejects.toThrow(MalformedBytesError);
+    await expect(unsentOf(journal, prefixOf({}), new SeenHistories(), nothingToFlush)).rejects.toThrow(
+      MalformedBytesError,
+    );
   });
 });
 
