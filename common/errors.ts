@@ -150,6 +150,14 @@ export class PreconditionFailedError extends TidelineError {
   }
 }
 
+/** A queued write would store or read a claim that its user had not had when they made it. */
+export class ClaimChangedError extends TidelineError {
+  readonly code = 'CLAIM_CHANGED';
+  constructor(claim: string) {
+    super(`the claim ${claim} has changed since this write was made, so it was not saved: check it, and make it again`);
+  }
+}
+
 export class AttachmentNotFoundError extends TidelineError {
   readonly code = 'ATTACHMENT_NOT_FOUND';
   constructor(id: string) {

@@ -38,6 +38,7 @@ import {
   type Verdict,
   verdictOnTakenKey,
 } from './transitions.ts';
+import { outdatedClaims } from './write-claims.ts';
 import type { LateRequest } from './write-source.ts';
 
 export interface Claim {
@@ -226,6 +227,7 @@ export class Delivery {
         client,
         seen: causality && options.seen(client),
         after: options.after?.(),
+        claims: outdatedClaims(connection, this.#write.claims),
         ...options.whileConnected(),
       };
       // The input types of the adapters' pushes have no such member.

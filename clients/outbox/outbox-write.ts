@@ -3,6 +3,7 @@
 import { keyOfGeneration } from '../../common/operation-names.ts';
 import type { EditMoment } from '../connection/moments.ts';
 import type { GraphQLAnswerError } from '../connection/request-error.ts';
+import type { Claims } from '../connection/token-claims.ts';
 import type { User } from '../connection/users.ts';
 
 /** When a write was made, in milliseconds. A write that contains several edits has the first and the last time. */
@@ -93,6 +94,8 @@ export interface OutboxWrite {
   /** The first release stored no user. */
   readonly isOwnerUnknown?: boolean;
   readonly made: Made;
+  /** @see presentClaims */
+  readonly claims?: Claims | undefined;
   /** The endpoint for which it was made. Other pages send it only there, unless they have its source. */
   readonly address?: string | undefined;
   /** Missing in a placeholder, which keeps the turn for edits that its source stores itself. */

@@ -10,6 +10,7 @@ import type { User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { judged, type Verdict } from '../outbox/transitions.ts';
+import { glancedClaims } from '../outbox/write-claims.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { WriteChanges, WriteStore } from '../outbox/write-store.ts';
 import { isEdited } from './edits.ts';
@@ -46,6 +47,7 @@ export class Placeholders implements WriteSource {
   readonly #options: PlaceholdersOptions;
   readonly #outbox: Outbox;
   readonly #store: WriteStore;
+  readonly #loaded: Promise<void>;
   readonly #own = new Map<string, OutboxWrite>();
   /** By the key of a deferred placeholder, or by '' for all. */
   readonly #errors = new Map<string, RequestError>();
@@ -64,7 +66,9 @@ export class Placeholders implements WriteSource {
       this.foundEdits = resolve;
     });
     this.#outbox = Outbox.of(connection);
-    this.#store = this.#outbox.open(options.store).store;
+    const { store, loaded } = this.#outbox.open(options.store);
+    this.#store = store;
+    this.#loaded = loaded;
     closed.addEventListener(
       'abort',
       this.#store.subscribe((changes) => this.#changed(changes)),
@@ -97,7 +101,10 @@ export class Placeholders implements WriteSource {
   /** @param documents with the times of their unsent edits */
   add(documents: readonly Edited[]): void {
     const common = { ...this.#outbox.queued(), source: this.name, collection: this.#options.collection };
+    const claims = glancedClaims(this.#options.connection);
     const writes = documents.map(([id, made, isJustRemoved]) => ({
+      // A push may have all edits of a document, so the claims of the first one count.
+      claims: this.#own.get(this.#keyOf(id))?.claims ?? claims,
       seen: isJustRemoved ? shownTokens(this.#options.connection) : undefined,
       ...{ ...common, key: this.#keyOf(id), ids: [id], made },
       user: this.#user,
@@ -110,6 +117,8 @@ export class Placeholders implements WriteSource {
 
   /** Adds the documents that were edited since a place of the storage. @returns the last place */
   async scan(since: unknown): Promise<unknown> {
+    // Only the stored placeholders have the claims of earlier edits.
+    await this.#loaded;
     const place = await this.#options.copy.scan(since, async (documents) => {
       this.add([...documents].flatMap(([id, found]) => (isEdited(found) ? [[id, found.made] as const] : [])));
     });

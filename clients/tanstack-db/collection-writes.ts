@@ -15,6 +15,7 @@ import { lastUserOf, storeLastUser } from '../outbox/last-user.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import type { Verdict } from '../outbox/transitions.ts';
+import { presentClaims } from '../outbox/write-claims.ts';
 import { inOrder, shareDocuments } from '../outbox/write-queue.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import { WriteStatus } from '../outbox/write-status.ts';
@@ -146,7 +147,8 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     const release = outbox.hold(time);
     const formerUser = this.lastUser;
     const entering = maker.then((user) => {
-      this.#store.put([{ ...write, user: user ?? null, ...(!isSomebody(user) && { formerUser }) }]);
+      const claims = presentClaims(outbox.connection);
+      this.#store.put([{ ...write, claims, user: user ?? null, ...(!isSomebody(user) && { formerUser }) }]);
       this.#entering.delete(entering);
       this.#showEntering();
       outbox.serve(user ?? null);

@@ -82,6 +82,7 @@ export function joined<Row extends Identified>(earlier: RowWrite<Row>, later: Ro
     ...later,
     ...{ counters: body.counters, writtenAt: causality?.writtenAt ?? 0, client: causality?.client },
     moment: causality?.moment,
+    claims: earlier.claims,
     rows: [...byId.values()].flat(),
     basis: oldestOf([earlier.basis ?? noBasis, later.basis ?? noBasis]),
     made: { first: Math.min(earlier.made.first, later.made.first), last: later.made.last },

@@ -19,6 +19,7 @@ import { lastUserOf, mayInherit, storedUserOf, storeLastUser } from '../outbox/l
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { leasedFor, type Verdict } from '../outbox/transitions.ts';
+import { presentClaims } from '../outbox/write-claims.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { WriteStore } from '../outbox/write-store.ts';
 import type { StorageReport } from '../storage/cache-database.ts';
@@ -189,13 +190,14 @@ export class TextWrites implements WriteSource {
       const whole = this.#writeOf({ ...last, update: merged(parts.map(({ update }) => update)) }, first.made.last);
       this.#mergedKey = whole.key;
       for (const { key } of writes) changes.set(key, undefined);
-      return changes.set(whole.key, { ...whole, deferral: first.deferral, errors: first.errors });
+      return changes.set(whole.key, { ...whole, claims: first.claims, deferral: first.deferral, errors: first.errors });
     });
   }
 
   #writeOf(content: EditContent, time: number): OutboxWrite {
     const [key, { collection }] = [this.writer + newKey().slice(this.writer.length), this.#texts];
-    return writeOf(content, time, { ...this.#outbox.queued(), key, source: this.name, collection });
+    const claims = presentClaims(this.#texts.connection);
+    return writeOf(content, time, { ...this.#outbox.queued(), key, source: this.name, collection, claims });
   }
 
   get #lastUser(): User | undefined {

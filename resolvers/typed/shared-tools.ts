@@ -16,10 +16,11 @@ export type SharedResolver = { resolve(parent: unknown, args: unknown, tools: ob
 /** These change whenever a token is renewed, and a manifest must not. */
 export const passingClaims: ReadonlySet<string | undefined> = new Set(['iat', 'exp', 'nbf', 'jti']);
 
-export const lastingClaims = memoized(
-  (claims: ValueObject): ValueObject =>
-    Object.fromEntries(Object.entries(claims).filter(([name]) => !passingClaims.has(name))),
-);
+/** It reads no claim, because a queued write may not read one that has changed. */
+export const lastingClaims = memoized((claims: ValueObject): ValueObject => {
+  const lasting = Object.entries(Object.getOwnPropertyDescriptors(claims)).filter(([name]) => !passingClaims.has(name));
+  return Object.defineProperties({}, Object.fromEntries(lasting));
+});
 
 /**
  * The members are getters, so that the server notices when a resolver reads one: its result is then not shared with

@@ -17,7 +17,7 @@ import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { isFromDevice } from '../operation/device.ts';
 import { replacedValuesIn } from '../operation/device-replaced.ts';
-import { type EarlierRequest, earlierIn, earlierWriteOf } from '../operation/earlier.ts';
+import { type EarlierRequest, earlierIn, earlierWriteOf, formerClaimsOf } from '../operation/earlier.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import { withLastContact } from '../operation/last-contact.ts';
@@ -309,6 +309,7 @@ export class Execution {
   #writeOf(earlier: EarlierRequest, request: OperationRequest): EarlierWrite {
     const { spokes, hub } = this.#options.replica;
     const isAtLinkedSite = spokes.collections !== undefined || hub.status !== undefined;
+    if (earlier.claims) request.formerClaims = formerClaimsOf(earlier, request.principal);
     return earlierWriteOf({ ...earlier, isAtLinkedSite }, request.principal, this.#replacedBy(request));
   }
 

@@ -1,6 +1,7 @@
 /** What queries, mutations and the events of subscriptions share: the context of their resolvers, and its execution. */
 
 import { type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
+import { withFormerClaims } from '../../access/former-claims.ts';
 import { GuardedReader, TransactionReader } from '../../access/guarded-reader.ts';
 import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import { GuardedReplica } from '../../access/live/guarded-replica.ts';
@@ -65,6 +66,7 @@ type RunRequest = Pick<
   | 'profile'
   | 'trace'
   | 'mustRemove'
+  | 'formerClaims'
   | 'idempotencyKey'
   | 'ofPlugins'
 > & { readonly query?: string };
@@ -108,7 +110,7 @@ export class Runner {
     const holdings = local && holdingsOf({ replica, rights, local, asked: transaction ? 'write' : 'read' });
     shown.holdings = holdings;
     return {
-      principal,
+      principal: withFormerClaims(principal, transaction && request.formerClaims),
       replica: new GuardedReplica(replica, rights, holdings),
       definitions,
       attachments,

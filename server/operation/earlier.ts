@@ -1,7 +1,9 @@
 /** What a mutation says about when it was made, and by which client. docs/guide/syncing.md */
 import { authorOf, clientHashOf } from '../../access/author.ts';
+import type { FormerClaims } from '../../access/former-claims.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
+import { isRecord } from '../../common/is-record.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
@@ -25,6 +27,7 @@ export interface EarlierRequest {
   readonly client: string | undefined;
   readonly order?: EarlierWrite['order'];
   readonly isAtLinkedSite?: EarlierWrite['isAtLinkedSite'];
+  readonly claims?: FormerClaims | undefined;
 }
 
 /** March 1973 in milliseconds. As seconds it is the year 5138, so it tells the two units apart. */
@@ -55,9 +58,14 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   const isOnline = checkedFlag(given.online ?? false, `${argument}.online`);
   const order =
     given.order == null || client === undefined ? undefined : checkedOrder(given.order, `${argument}.order`);
+  const claims = checkedClaims(given.claims, `${argument}.claims`);
   if (basedOn === undefined && writtenAt === undefined) return undefined;
-  return { basedOn, after, collections, lastContact, shown, isOnline, seen, writtenAt, client, order };
+  return { basedOn, after, collections, lastContact, shown, isOnline, seen, writtenAt, client, order, claims };
 }
+
+/** A device learns a cookie's new claims only some seconds later, so a write that has not waited takes the new ones. */
+export const formerClaimsOf = ({ claims, wasInContact }: EarlierRequest, { isByCookie }: Principal) =>
+  isByCookie && wasInContact ? undefined : claims;
 
 /** Without a name, only a subject is a client. */
 export function earlierWriteOf(
@@ -128,6 +136,11 @@ function checkedClient(client: unknown, argument: string): string {
   if (typeof client === 'string' && client !== '' && client.length <= operationLimits.clientNameCharacters)
     return client;
   throw new BadUserInputError(argument, `must be a string of 1 to ${operationLimits.clientNameCharacters} characters`);
+}
+
+function checkedClaims(claims: unknown, argument: string): FormerClaims | undefined {
+  if (claims == null || isRecord(claims)) return claims ?? undefined;
+  throw new BadUserInputError(argument, 'must be an object with the claims that the user had, such as {"org": "acme"}');
 }
 
 function checkedNames(names: unknown, argument: string): readonly string[] {

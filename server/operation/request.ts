@@ -1,5 +1,6 @@
 /** A GraphQL operation as requested, and as prepared for execution. */
 
+import type { FormerClaims } from '../../access/former-claims.ts';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
@@ -40,6 +41,8 @@ export interface OperationRequest {
   readonly mayWrite: boolean;
   /** The connection as a member of rooms; undefined if it does not outlast the request. */
   readonly visitor?: (() => Visitor) | undefined;
+  /** Set by the execution of a queued write. @see withFormerClaims */
+  formerClaims?: FormerClaims | undefined;
   /** @see Context.mustRemove */
   readonly mustRemove?: boolean | undefined;
   /** The text to run in the place of `query`, if a plugin has changed the document. */

@@ -75,6 +75,10 @@ const causalitySchema = z
     seen: member('object', "For a pushed removal: `tokens` that the user had seen, and the device's other `clients`."),
     writtenAt: member('number', 'When the user made the write, in milliseconds since 1970. The later value is shown.'),
     client: member('string', 'A name of the device or outbox. A write replaces what the same client wrote before.'),
+    claims: member(
+      'object',
+      'The claims that the user had. The write is refused if it would use one that has changed.',
+    ),
   })
   .meta({ description: 'Says that the write was made earlier. docs/guide/syncing.md' })
   .register(components, { id: 'Causality' });

@@ -3,7 +3,9 @@
  * principal for whom the URL was made, and the document through which this principal may use the attachment, so that
  * the rules apply to each request. It is valid for some minutes, and sealed: clients can neither read nor change it.
  */
+
 import type { AttachmentAccess } from '../../access/attachments.ts';
+import { withPresentClaims } from '../../access/former-claims.ts';
 import type { Principal } from '../../access/principal.ts';
 import { textOf } from '../../access/text.ts';
 import { ForbiddenError } from '../../common/errors.ts';
@@ -55,7 +57,7 @@ export class SignedUrls implements Disposable {
   /** Equal for some minutes, so that browsers find the URL in their cache. */
   sign({ id, through }: Attachment, principal: Principal): string {
     const { keys, now, reduced, sessionsEndedAt } = this.#options;
-    const { subject, isAdmin, roles, claims } = reduced(principal);
+    const { subject, isAdmin, roles, claims } = reduced(withPresentClaims(principal));
     const step = attachmentLimits.signedUrlMilliseconds;
     const permit = {
       attachment: id,

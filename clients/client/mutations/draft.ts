@@ -6,6 +6,7 @@ import { finalErrors, RequestError } from '../../connection/request-error.ts';
 import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
+import { presentClaims } from '../../outbox/write-claims.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import { resultFrom } from '../api/results.ts';
 import { rootNodesOf } from '../api/syntax.ts';
@@ -92,8 +93,10 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
     order,
     needsFootprint ? { files, footprint, ...(hasNoEffect && { hasNoEffect }) } : {},
   );
+  const claims = presentClaims(queue.outbox.connection, session.store.copy.manifest?.manifest.claims);
   return {
     ...write,
+    claims,
     ...keysOf(call),
     ...(formerUser && { formerUser }),
     ...queue.creations.useOf(call.key, trial.creates, () => shown.engine?.namedBy(operation) ?? []),

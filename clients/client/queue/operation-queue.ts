@@ -15,6 +15,7 @@ import { bodyOf } from '../../outbox/delivery.ts';
 import type { Outbox } from '../../outbox/outbox.ts';
 import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../../outbox/outbox-write.ts';
 import { claimed, judged, type Verdict } from '../../outbox/transitions.ts';
+import { outdatedClaims } from '../../outbox/write-claims.ts';
 import type { Turn, WriteSource } from '../../outbox/write-source.ts';
 import type { LastAnswer, WriteChanges, WriteStore } from '../../outbox/write-store.ts';
 import { documentOf, type RequestBody } from '../api/requests.ts';
@@ -243,7 +244,8 @@ export class OperationQueue implements WriteSource {
     if (write.request === undefined) return {};
     const seen = outbox.seen(write, client);
     const writer = { client, seen, order: write.made.last, after: this.after(), ...outbox.whileConnected(write) };
-    return bodyOf(write.request, outbox.clock, writer, keyed);
+    const claims = outdatedClaims(outbox.connection, write.claims);
+    return bodyOf(write.request, outbox.clock, { ...writer, claims }, keyed);
   }
 
   #hasUploads(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<boolean> | true {
@@ -283,7 +285,7 @@ export class OperationQueue implements WriteSource {
 
   async #post(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<readonly BatchAnswer[]> {
     const { connection, token, clock } = this.outbox;
-    const bodies = writes.map((write) => this.bodyOf(write));
+    const bodies = () => writes.map((write) => this.bodyOf(write));
     const isPrompt = writes.every((write) => this.isPrompt(write));
     const sentAt = performance.now();
     try {

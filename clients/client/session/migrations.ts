@@ -1,4 +1,5 @@
 /** Starts the migrations of clients/migrations/ that are due. A device without old data never loads their chunk. */
+import { ignore } from '../../../common/ignore.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { loadErrorOf, RequestError } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
@@ -7,9 +8,13 @@ import { hasTanStackWrites, isOldOperation } from '../../migrations/old-data.ts'
 import type { migrateOperations } from '../../migrations/operations.ts';
 import type { migrateTanStackWrites } from '../../migrations/tanstack-writes.ts';
 import { Outbox } from '../../outbox/outbox.ts';
+import { isJudged } from '../../outbox/outbox-write.ts';
+import { toldClaims } from '../../outbox/write-claims.ts';
 import type { WriteStore } from '../../outbox/write-store.ts';
 import { Database, databaseNames } from '../../storage/database.ts';
+import type { DeviceStorage } from '../../storage/storage.ts';
 import { layout } from '../../tanstack-db/stored-copy.ts';
+import { storedManifest } from '../rows/confirmed-copy.ts';
 
 export interface MigrationCode {
   readonly migrateOperations: typeof migrateOperations;
@@ -58,6 +63,17 @@ export function migrateStoredOperations(parts: MigrationParts, store: WriteStore
       release();
     });
   });
+}
+
+/**
+ * Gives the mutations of 0.4.0 the claims with which the device has shown them. Call it before the sync replaces the
+ * manifest.
+ */
+export async function addClaims(store: WriteStore, storage: DeviceStorage): Promise<void> {
+  const keys = [...store.writes.values()].flatMap((write) => (write.claims || isJudged(write) ? [] : write.key));
+  const stored = keys.length > 0 ? await storedManifest(storage).catch(ignore) : undefined;
+  const claims = toldClaims(stored?.manifest.claims);
+  if (claims) await store.update(keys, (writes) => new Map(writes.map((write) => [write.key, { ...write, claims }])));
 }
 
 /**

@@ -1,0 +1,34 @@
+/**
+ * A write keeps the claims that its user had when they made it. It sends those that may have changed since, and the
+ * server refuses it if it would use one of them.
+ */
+import type { Connection } from '../connection/connection.ts';
+import { type Claims, userClaimsIn, userClaimsOf } from '../connection/token-claims.ts';
+
+/** `sub` is left out, because a write is only ever sent as its user. */
+function unlessEmpty({ sub, ...claims }: Claims = {}): Claims | undefined {
+  return Object.keys(claims).length > 0 ? claims : undefined;
+}
+
+/**
+ * For a write whose user has just been looked at.
+ * @param told what the server has told the device, which counts for a cookie
+ */
+export function presentClaims({ bulkParts: { users } }: Connection, told?: unknown): Claims | undefined {
+  return unlessEmpty(userClaimsIn(users.latest?.accessToken) ?? toldClaims(told));
+}
+
+/** For a write that cannot wait for a look. */
+export const glancedClaims = ({ bulkParts: { users } }: Connection): Claims | undefined =>
+  unlessEmpty(userClaimsIn(users.presentToken()));
+
+/** @param told the `claims` of a manifest */
+export const toldClaims = (told: unknown): Claims | undefined => unlessEmpty(userClaimsOf(Object(told)));
+
+/** The `causality.claims` of an attempt. A page cannot read the claims of a cookie, so it sends all that it has. */
+export function outdatedClaims(connection: Connection, made: Claims | undefined): Claims | undefined {
+  const present = made && userClaimsIn(connection.bulkParts.users.latest?.accessToken);
+  if (made === undefined || present === undefined) return made;
+  const hasChanged = ([name, claim]: [string, unknown]) => JSON.stringify(claim) !== JSON.stringify(present[name]);
+  return unlessEmpty(Object.fromEntries(Object.entries(made).filter(hasChanged)));
+}
