@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { makePrivate } from '../common/files/private.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Blobs } from '../uploads/blobs/blobs.ts';
 import { openFolderBlobs } from '../uploads/blobs/folder.ts';
@@ -18,6 +19,7 @@ export async function openBlobStore(
   closers: AsyncDisposableStack,
 ): Promise<Blobs> {
   const folder = dataFolder === undefined ? await makeTemporaryFolder(closers) : join(dataFolder, 'blobs');
+  makePrivate(folder);
   if (blobStore) {
     const { openOutsideBlobs } = await import('../uploads/blobs/outside.ts');
     return await openOutsideBlobs({ blobStore, folder, redirects, nowMilliseconds, logger });

@@ -1,6 +1,7 @@
 /** The file in the data folder that carries the time without Redis or the hub across a restart. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { privateFile } from '../common/files/private.ts';
 import { renameWithRetries } from '../common/files/rename.ts';
 import { isRecord } from '../common/is-record.ts';
 
@@ -40,7 +41,7 @@ export class CutOffFile {
   /** A crash leaves the former content, from which the next start counts more time and never less. */
   async write(counts: SavedCounts): Promise<void> {
     const draft = `${this.path}.new`;
-    await writeFile(draft, JSON.stringify(counts), { flush: true });
+    await writeFile(draft, JSON.stringify(counts), { ...privateFile, flush: true });
     await renameWithRetries(draft, this.path);
   }
 }

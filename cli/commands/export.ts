@@ -5,6 +5,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { Command, Option } from 'commander';
+import { privateFile, privateFolder } from '../../common/files/private.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
 import { printable } from '../../common/printable.ts';
 import { isSecretCollection } from '../../replica/values/collections.ts';
@@ -46,7 +47,7 @@ export const command = new Command('export')
     try {
       const work = { server, stopped, format };
       const collections = named.length > 0 ? named : withoutSecrets(await collectionsOf(server));
-      if (output !== '-') await mkdir(output, { recursive: true });
+      if (output !== '-') await mkdir(output, { ...privateFolder, recursive: true });
       else if (collections.length !== 1) throw new Error('stdout takes one collection: name one');
       await using snapshot = new Snapshot({ server, stopped, isAsStored: stored === true });
       await copyCollections(work, snapshot, collections);
@@ -105,7 +106,7 @@ async function toFolder(work: Work, copy: Copy, folder: string): Promise<void> {
   try {
     // A mode applies only to a new file, and a killed export may have left one.
     await rm(partial, { force: true });
-    const file = createWriteStream(partial, { flags: 'wx', mode: isSecretCollection(collection) ? 0o600 : 0o666 });
+    const file = createWriteStream(partial, { ...privateFile, flags: 'wx' });
     const { documents, attachments } = await write(work, copy, file);
     await renameWithRetries(partial, path);
     const named = attachments === 0 ? '' : `; ${count(attachments)} attachments are referenced, not included`;

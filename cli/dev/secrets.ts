@@ -1,6 +1,7 @@
 /** Makes the secrets that an app needs in development, and stores them so that sessions survive a restart. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { makePrivate, privateFile } from '../../common/files/private.ts';
 import { envFilesIn, findServerFile, localEnvFile } from '../../server/config/app-files.ts';
 import { withEnvFiles } from '../../server/config/env-files.ts';
 import type { Environment } from '../../server/config/kinds.ts';
@@ -25,7 +26,8 @@ export function withSecret(environment: Environment, name: string, mark = ''): E
   if (stored) return { ...environment, [name]: stored };
   const secret = newSecret();
   const endsWithinLine = /[^\n]$/.test(textOf(path));
-  appendFileSync(path, `${endsWithinLine ? '\n' : ''}${mark}${name}=${secret}\n`, { mode: 0o600 });
+  makePrivate(path);
+  appendFileSync(path, `${endsWithinLine ? '\n' : ''}${mark}${name}=${secret}\n`, privateFile);
   say(`${localEnvFile} has a new ${name} for development: keep that file out of version control`);
   return { ...environment, [name]: secret };
 }

@@ -2,6 +2,7 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
+import { privateFolder } from '../../common/files/private.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
 import { removeEmpty, unfinishedFolder, volumeEntries } from '../../server/backup/folders.ts';
 import { flush } from '../../uploads/blobs/folder.ts';
@@ -19,11 +20,11 @@ export async function fillFolder<Result>(
   entries: readonly string[],
   write: (unfinished: string) => Promise<Result>,
 ): Promise<Result> {
-  const created = await mkdir(folder, { recursive: true });
+  const created = await mkdir(folder, { ...privateFolder, recursive: true });
   await checkEmpty(folder, what, undefined);
   const unfinished = join(folder, unfinishedFolder);
   // Of two commands for one folder, the second fails here, and removes nothing.
-  await mkdir(unfinished);
+  await mkdir(unfinished, privateFolder);
   const own = [unfinishedFolder];
   try {
     const result = await write(unfinished);

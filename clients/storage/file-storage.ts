@@ -9,7 +9,7 @@ import { dirname, join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
 import { checkLmdbFile } from '../../common/lmdb/check-file.ts';
-import { LmdbGate } from '../../common/lmdb/gate.ts';
+import { LmdbGate, privateStore } from '../../common/lmdb/gate.ts';
 import { migrateFolder } from '../migrations/file-folder.ts';
 import { type DeviceStorage, type Entries, storageErrorOf, withOwnBytes } from './storage.ts';
 import { allocate, type Extent, emptySpace, type Space, unusedIn, ValueFile } from './value-file.ts';
@@ -111,7 +111,7 @@ function openTable(path: string): Table {
   closeSync(openSync(path, 'a', 0o600));
   checkLmdbFile(path);
   // Without overlapping, a commit returns only once it is on disk.
-  return open({ path, overlappingSync: false, encoding: 'binary', keyEncoding: 'binary' });
+  return open({ path, overlappingSync: false, encoding: 'binary', keyEncoding: 'binary', ...privateStore });
 }
 
 /** LMDB takes no empty key. UTF-16 keeps a prefix that ends within a character. */

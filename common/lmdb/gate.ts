@@ -11,6 +11,9 @@ import { checkLmdbFile } from './check-file.ts';
 
 export const gateFile = 'gate.mdb';
 
+/** The option of lmdb-js with which only their owner can use a new file and its lock. */
+export const privateStore = { permissionsMode: 0o600 } as const;
+
 /** A thread that took its own lock again would wait forever, so all copies of this module share the set. */
 const heldKey = Symbol.for('tideline.heldGates');
 const heldPaths: Set<string> = Reflect.get(globalThis, heldKey) ?? new Set();
@@ -41,7 +44,7 @@ export class LmdbGate {
     if (heldPaths.has(path)) return work();
     if (this.#root === undefined) {
       checkLmdbFile(path);
-      this.#root = open({ path, overlappingSync: false });
+      this.#root = open({ path, overlappingSync: false, ...privateStore });
     }
     const release = () => heldPaths.delete(path);
     let result: Result | undefined;

@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigurationError, FolderInUseError, UnknownFormatError } from '../../common/errors.ts';
+import { makePrivate, privateFolder } from '../../common/files/private.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import { gateFile } from '../../common/lmdb/gate.ts';
 import type { Head } from '../crdt/version.ts';
@@ -25,7 +26,7 @@ import { removeRewriting } from './rewrite.ts';
 import { Store, storeFile } from './store.ts';
 import type { Table } from './table.ts';
 import { checkpointHeadIn, LmdbTables } from './tables.ts';
-import { TooLateFile } from './too-late.ts';
+import { TooLateFile, tooLateName } from './too-late.ts';
 import { upgradeFormat1 } from './upgrades/folder-format-1.ts';
 import { dropOldIndexes } from './upgrades/index-pages.ts';
 
@@ -40,6 +41,7 @@ const formats = {
 const usualSiteFormat = 2;
 const folderFormat = (kind: FolderKind, siteFormat: number): number =>
   formats[kind].usual + Math.max(0, siteFormat - usualSiteFormat);
+const lockFiles = [`${storeFile}-lock`, gateFile, `${gateFile}-lock`];
 const identityKey = Buffer.from('folder');
 const detachedKey = Buffer.from('detached');
 
@@ -82,6 +84,8 @@ export interface DataFolder extends CopiedFolder {
 export async function openDataFolder(options: DataFolderOptions): Promise<DataFolder> {
   const path = await makeFolder(options.path);
   await checkPermissions(path);
+  // The folder itself may have other uses, so only the store's own files change.
+  for (const name of [storeFile, ...lockFiles, tooLateName]) makePrivate(join(path, name));
   const store = openStore(path);
   try {
     await flushNames(path, dirname(path));
@@ -150,7 +154,7 @@ async function makeFolder(path: string): Promise<string> {
 async function checkPermissions(folder: string): Promise<void> {
   const { R_OK, W_OK, X_OK } = constants;
   const store = join(folder, storeFile);
-  const locks = [`${storeFile}-lock`, gateFile, `${gateFile}-lock`].map((name) => join(folder, name));
+  const locks = lockFiles.map((name) => join(folder, name));
   const attempts: readonly (readonly [string, () => Promise<void>])[] = [
     [folder, () => access(folder, R_OK | W_OK | X_OK)],
     [store, async () => await (await open(store, 'r+')).close()],
@@ -195,7 +199,7 @@ async function makeFolders(path: string): Promise<void> {
   if (await isFolder(path)) return;
   const parent = dirname(path);
   if (parent !== path) await makeFolders(parent);
-  await mkdir(path).catch(async (error: unknown) => {
+  await mkdir(path, privateFolder).catch(async (error: unknown) => {
     if (!(await isFolder(path))) throw error;
   });
 }

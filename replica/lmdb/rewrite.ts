@@ -8,6 +8,7 @@
 import { chmod, mkdir, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
+import { privateFolder } from '../../common/files/private.ts';
 import { forgettingLimits } from '../../common/limits/erasure.ts';
 import type { Turns } from '../environment/turns.ts';
 import { recordsAfter, tableToCopy } from './copy-records.ts';
@@ -41,7 +42,7 @@ export async function rewrite(
     throw new ConfigurationError([
       `DATA_DIR lacks the ${Math.ceil(needed / 1e6)} MB for a new ${storeFile}: make room`,
     ]);
-  await mkdir(rewritingIn(folder), { mode: 0o700 });
+  await mkdir(rewritingIn(folder), privateFolder);
   let next: Store | undefined;
   try {
     next = new Store(rewritingIn(folder));

@@ -5,6 +5,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SeedUnusableError } from '../../common/errors.ts';
+import { privateFolder } from '../../common/files/private.ts';
 import type { Turns } from '../environment/turns.ts';
 import type { Seed } from '../table/seed.ts';
 import type { FetchStore } from './copied-folder.ts';
@@ -25,7 +26,7 @@ export function seedOf(folder: DataFolder, namespace: string, fetchStore: FetchS
     const path = incomingIn(folder);
     let store: Store | undefined;
     try {
-      await mkdir(path);
+      await mkdir(path, privateFolder);
       await fetchStore(join(path, storeFile), signal);
       store = new Store(path);
       const meta = store.table('meta');

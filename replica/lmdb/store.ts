@@ -4,9 +4,10 @@ import { copyFile, open as openFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { open } from 'lmdb';
 import { StoreUnavailableError } from '../../common/errors.ts';
+import { makePrivate } from '../../common/files/private.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
 import { checkLmdbFile } from '../../common/lmdb/check-file.ts';
-import { LmdbGate } from '../../common/lmdb/gate.ts';
+import { LmdbGate, privateStore } from '../../common/lmdb/gate.ts';
 import { inCommitSlot } from './commit-slots.ts';
 import { flushNames } from './flush-names.ts';
 import { type Root, Table } from './table.ts';
@@ -189,7 +190,9 @@ export class Store {
   /** The copy is as of one commit, and takes no more room than its content. @param folder exists, and has no store */
   copyTo(folder: string): Promise<void> {
     if (this.#isClosing) return Promise.reject(new StoreUnavailableError('this replica is stopping', {}, 'read'));
-    const copied = this.#root.backup(join(folder, storeFile), true);
+    const path = join(folder, storeFile);
+    // LMDB takes no mode for a copy. Each caller's folder is private meanwhile.
+    const copied = this.#root.backup(path, true).then(() => makePrivate(path));
     this.#copying = Promise.allSettled([this.#copying, copied]).then(() => undefined);
     return copied;
   }
@@ -218,5 +221,6 @@ function openRoot(folder: string, readOnly: boolean): Root {
     // Otherwise a failed commit rejects a promise of its batch that no one handles.
     eventTurnBatching: false,
     ...binary,
+    ...privateStore,
   });
 }

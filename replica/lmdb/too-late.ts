@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { StoreUnavailableError } from '../../common/errors.ts';
+import { privateFile } from '../../common/files/private.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
 import { decodeDelta } from '../codec/delta-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
@@ -17,7 +18,7 @@ import { jsonFromValue } from '../values/json.ts';
 import { formatKeypath } from '../values/keypath.ts';
 import { flushNames } from './flush-names.ts';
 
-const tooLateName = 'too-late.ndjson';
+export const tooLateName = 'too-late.ndjson';
 
 export class TooLateFile {
   readonly #path: string;
@@ -36,7 +37,7 @@ export class TooLateFile {
   async add(transactions: readonly JournaledTransaction[]): Promise<void> {
     const lines = transactions.map((transaction) => `${JSON.stringify(describe(transaction))}\n`);
     try {
-      await using file = await open(this.#path, 'a');
+      await using file = await open(this.#path, 'a', privateFile.mode);
       await file.appendFile(lines.join(''));
       await file.sync();
     } catch (error) {

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import * as z from 'zod';
+import { privateFile } from '../../common/files/private.ts';
 
 export const backupMediaType = 'application/vnd.tideline.backup';
 
@@ -36,7 +37,7 @@ export async function saveAnswer<Accepted extends object>(
   path: string,
   accept: (preamble: Preamble) => Accepted,
 ): Promise<Accepted | undefined> {
-  await using file = await open(path, 'wx');
+  await using file = await open(path, 'wx', privateFile.mode);
   const hash = createHash('sha256');
   let accepted: Accepted | undefined;
   let line = Buffer.alloc(0);

@@ -1,6 +1,7 @@
 /** Hashes the files of backups as they are read. */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
+import { privateFile } from '../../common/files/private.ts';
 import type { Sha256 } from '../../uploads/blobs/blobs.ts';
 
 export async function hashOf(
@@ -23,6 +24,6 @@ export async function saveAndHash(
   path: string,
   signal: AbortSignal,
 ): Promise<Sha256> {
-  await using file = await open(path, 'wx');
+  await using file = await open(path, 'wx', privateFile.mode);
   return await hashOf(bytes, signal, (chunk) => file.appendFile(chunk));
 }

@@ -2,6 +2,7 @@
 import { mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
+import { privateFolder } from '../../common/files/private.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
@@ -49,7 +50,7 @@ function folderPlace(folder: string): Place {
       }),
     async take(file, path) {
       const target = locate(path);
-      const created = await mkdir(dirname(target), { recursive: true });
+      const created = await mkdir(dirname(target), { ...privateFolder, recursive: true });
       await flush(file);
       await renameWithRetries(file, target);
       await flush(dirname(target));

@@ -7,6 +7,7 @@ import { mkdir, mkdtemp, rm, rmdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
+import { makePrivate, privateFile, privateFolder } from '../../common/files/private.ts';
 import { backupLimits } from '../../common/limits/backups.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
@@ -63,10 +64,11 @@ export class BackupRun implements AsyncDisposable {
   static async begin(place: Place, timers: Timers, maker: Maker = { kind: 'command' }): Promise<BackupRun> {
     const names = await place.names();
     checkOwn(place, names);
+    if (place.folder !== undefined) for (const own of names.filter(holdsData)) makePrivate(place.locate(own));
     const newest: Backup | undefined = (await backupsIn(place)).at(-1);
     const name = nameAfter(newest, timers.now(), randomBytes(2).toString('hex'));
     const work = await workFolderFor(place, name, maker);
-    const run = new BackupRun(place, name, maker, work, await mkdir(work, { recursive: true }));
+    const run = new BackupRun(place, name, maker, work, await mkdir(work, { ...privateFolder, recursive: true }));
     try {
       await run.mark('running');
       run.#renewEvery(timers);
@@ -92,7 +94,7 @@ export class BackupRun implements AsyncDisposable {
 
   async write(path: string, content: string): Promise<void> {
     const file = this.newFile();
-    await writeFile(file, content);
+    await writeFile(file, content, privateFile);
     await this.place.take(file, path);
   }
 
@@ -194,3 +196,5 @@ function checkOwn(place: Place, names: readonly string[]): void {
   const problem = `${place.locate('')} is not empty (it has ${JSON.stringify(other)}), and is no place of backups`;
   throw new ConfigurationError([`the backup: ${problem}: name a new one`]);
 }
+
+const holdsData = (name: string): boolean => name === storeFile || name === blobsFolder || isBackupName(name);

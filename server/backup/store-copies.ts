@@ -2,6 +2,7 @@
 import { mkdir, mkdtemp, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
+import { privateFolder } from '../../common/files/private.ts';
 import { backupLimits } from '../../common/limits/backups.ts';
 import type { Logger } from '../../common/logger.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
@@ -52,7 +53,7 @@ export class StoreCopies {
 
   async scratch(): Promise<Scratch> {
     await this.#tidied;
-    await mkdir(this.#parent, { recursive: true });
+    await mkdir(this.#parent, { ...privateFolder, recursive: true });
     const path = await mkdtemp(join(this.#parent, 'copy-'));
     return { path, [Symbol.asyncDispose]: () => this.#remove(path) };
   }

@@ -3,12 +3,11 @@
  * schedule both use it. docs/guide/backup.md.
  */
 import { createReadStream } from 'node:fs';
-import { chmod, mkdtemp, rm, stat } from 'node:fs/promises';
+import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
 import type { Head } from '../../replica/crdt/version.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
-import { isSecretCollection } from '../../replica/values/collections.ts';
 import { backupsIn, blobAt, blobsFolder, type Description, descriptionFile, descriptionIn } from './backup-list.ts';
 import { type Contents, contentsOf, forEachFile } from './contents.ts';
 import { checkComplete } from './gaps.ts';
@@ -56,7 +55,6 @@ export interface Written {
 export async function writeBackup(run: BackupRun, site: BackedUpSite, options: WriteOptions): Promise<Written> {
   const { name, maker } = run;
   const { signal } = options;
-  // Only its owner can enter a folder of mkdtemp, so the copy is private until it is known to have no secrets.
   const work = await mkdtemp(join(run.work, 'store-'));
   const store = join(work, storeFile);
   const { definitions, gaps: lacking } = await site.copyStore(work);
@@ -75,7 +73,6 @@ export async function writeBackup(run: BackupRun, site: BackedUpSite, options: W
     erasures: contents.erasuresHash,
     ...(maker.kind === 'schedule' && { series: maker.series }),
   };
-  if ([...contents.collections].some(isSecretCollection)) await chmod(store, 0o600);
   const { size: bytes } = await stat(store);
   await finish(run, store, description, signal);
   return { name, bytes, files: attachmentsByFile.size - absent, copied, gaps };

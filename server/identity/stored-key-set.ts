@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { privateFile } from '../../common/files/private.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
 import { isRecord } from '../../common/is-record.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -42,7 +43,7 @@ export class StoredKeySet {
     if (keySet === this.#saved) return;
     const draft = `${this.#path}.new`;
     try {
-      await writeFile(draft, JSON.stringify({ address: this.#address, keySet }), { flush: true });
+      await writeFile(draft, JSON.stringify({ address: this.#address, keySet }), { ...privateFile, flush: true });
       await renameWithRetries(draft, this.#path);
       this.#saved = keySet;
     } catch (err) {

@@ -3,7 +3,6 @@
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { command as backingUp } from '../../cli/commands/backup.ts';
 import { command as exporting } from '../../cli/commands/export.ts';
 import { adminSecret, bearer } from '../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
@@ -36,13 +35,6 @@ const runExport = (...args: readonly string[]) => runCommand(exporting, ...args,
 
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 
-/** The mode that the umask gives a new file. */
-async function usualMode(): Promise<string> {
-  const path = join(await newFolder(), 'usual');
-  await writeFile(path, '');
-  return await modeOf(path);
-}
-
 describe('export', () => {
   it('leaves out a secret collection that is not named, and says so', async () => {
     const output = await newFolder();
@@ -67,36 +59,18 @@ describe('export', () => {
 describe('only the owner can read', () => {
   const itWithModes = itWithUnix('file modes');
 
-  itWithModes.each(['ndjson', 'csv'])(
-    'the %s export of a secret collection, also over readable files',
-    async (format) => {
-      const output = join(await newFolder(), 'export');
-      const path = join(output, `${sessions}.${format}`);
-      await mkdir(output);
-      await writeFile(path, 'former', { mode: 0o644 });
-      await writeFile(`${path}.partial`, 'former', { mode: 0o644 });
+  itWithModes.each(['ndjson', 'csv'])('the %s export of any collection, also over readable files', async (format) => {
+    const output = join(await newFolder(), 'export');
+    const path = join(output, `${sessions}.${format}`);
+    await mkdir(output);
+    await writeFile(path, 'former', { mode: 0o644 });
+    await writeFile(`${path}.partial`, 'former', { mode: 0o644 });
 
-      const { stderr } = await runExport(sessions, 'notes', '--output', output, '--format', format);
+    const { stderr } = await runExport(sessions, 'notes', '--output', output, '--format', format);
 
-      expect(await modeOf(path)).toBe('600');
-      expect(await readFile(path, 'utf8')).toContain('token');
-      expect(await modeOf(join(output, `notes.${format}`))).toBe(await usualMode());
-      expect(stderr.match(/warning: \S+ has secrets/g)).toEqual([`warning: ${sessions} has secrets`]);
-    },
-  );
-
-  itWithModes('the store in a backup, once the site has a secret collection', { timeout: 120_000 }, async () => {
-    await using site = await openServer(environment);
-    async function modeOfBackup(): Promise<string> {
-      const folder = await newFolder();
-      expect(await runCommand(backingUp, folder, '--url', site.url)).toMatchObject({ code: 0 });
-      return await modeOf(join(folder, 'replica.mdb'));
-    }
-    await store(site, 'notes');
-    expect(await modeOfBackup()).toBe(await usualMode());
-
-    await store(site, sessions);
-
-    expect(await modeOfBackup()).toBe('600');
+    expect(await modeOf(path)).toBe('600');
+    expect(await readFile(path, 'utf8')).toContain('token');
+    expect(await modeOf(join(output, `notes.${format}`))).toBe('600');
+    expect(stderr.match(/warning: \S+ has secrets/g)).toEqual([`warning: ${sessions} has secrets`]);
   });
 });

@@ -7,6 +7,7 @@
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { privateFolder } from '../../common/files/private.ts';
 import { isFileInUse, renameWithRetries } from '../../common/files/rename.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -96,7 +97,7 @@ class FolderBlobs extends StoreWithPartials implements Blobs {
     const target = this.#path(sha256);
     const isNew = (await whereThere(() => stat(target))) === undefined;
     await flush(path);
-    await mkdir(dirname(target), { recursive: true });
+    await mkdir(dirname(target), { ...privateFolder, recursive: true });
     await this.#moveIntoPlace(path, sha256);
     this.#checks.placed(sha256, await whereThere(() => stat(target)));
     await flush(dirname(target));

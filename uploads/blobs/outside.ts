@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
+import { privateFile } from '../../common/files/private.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { BlobStore } from './blob-store.ts';
@@ -30,7 +31,7 @@ export interface OutsideBlobsOptions {
 const markIn = (folder: string): string => join(folder, 'detached');
 
 /** Notes that the folder's blobs belong to an embedded copy of a site in Redis. */
-export const markDetached = (folder: string): Promise<void> => writeFile(markIn(folder), '');
+export const markDetached = (folder: string): Promise<void> => writeFile(markIn(folder), '', privateFile);
 
 /** Asks the store nothing unless a restore or a former start has left files. @throws {TidelineError} */
 export async function openOutsideBlobs(options: OutsideBlobsOptions): Promise<Blobs> {

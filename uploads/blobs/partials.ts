@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { copyFile, type FileHandle, link, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { privateFile, privateFolder } from '../../common/files/private.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { type ByteRange, checkedSha256, isSha256, type PartialBlob, type Sha256 } from './blobs.ts';
 
@@ -42,7 +43,7 @@ export abstract class StoreWithPartials {
 
   /** Creates the folder if necessary, and deletes what a crash left and what nobody will continue. */
   async prepare(now: number): Promise<void> {
-    await mkdir(this.#folder, { recursive: true });
+    await mkdir(this.#folder, { ...privateFolder, recursive: true });
     for (const name of await readdir(this.#folder)) {
       if (name.endsWith(uploadSuffix)) await rm(join(this.#folder, name), { force: true });
     }
@@ -65,12 +66,12 @@ export abstract class StoreWithPartials {
 
   async createPartial(): Promise<PartialBlob> {
     const path = this.#newPath();
-    return new FilePartial(await open(path, 'ax'), path, 0, this.#place, true);
+    return new FilePartial(await open(path, 'ax', privateFile.mode), path, 0, this.#place, true);
   }
 
   async openPartial(name: string): Promise<PartialBlob> {
     const path = this.#path(name);
-    const file = await open(path, 'a');
+    const file = await open(path, 'a', privateFile.mode);
     try {
       return new FilePartial(file, path, (await file.stat()).size, this.#place, false);
     } catch (error) {
