@@ -80,7 +80,8 @@ export function examineConfiguration(
 
 function examineCommonSettings(source: Source, listening: Listening): Examined<Configuration> {
   const { values, faults } = readValues(commonSettings, source);
-  const isExposed = !listening.isOnLoopback || isSet(source, 'PUBLIC_URL');
+  const isBehindProxy = Boolean(values.trustedHops) || isSet(source, 'CLIENT_ADDRESS_HEADER');
+  const isExposed = !listening.isOnLoopback || isSet(source, 'PUBLIC_URL') || isBehindProxy;
   return {
     configuration: configurationOf(withDefaults(commonSettings, source, values), source, listening, isExposed),
     faults: [...faults, ...nearMisses(source), ...conflicts(source, values, isExposed)],
@@ -152,6 +153,7 @@ function configurationOf(
     ...plain,
     ...listening,
     ...clientBudgetsOf(values),
+    clientAddressHeader: values.clientAddressHeader ?? headerOfHost(values.trustedHops, source),
     identity,
     hub,
     isSchemaPublic,
@@ -159,6 +161,13 @@ function configurationOf(
     routes: source.routes,
   };
 }
+
+/**
+ * Render's web services stand behind Cloudflare, so their `X-Forwarded-For` ends with an address of Cloudflare. Render
+ * gives only those services a host name.
+ */
+const headerOfHost = (trustedHops: number, source: Source): string | undefined =>
+  trustedHops > 0 && isSet(source, 'RENDER_EXTERNAL_HOSTNAME') ? 'CF-Connecting-IP' : undefined;
 
 /** Whoever sets only the cost may spend all of it on the cheapest operations, at a millisecond each. */
 function clientBudgetsOf(values: Values<typeof commonSettings>) {

@@ -12,7 +12,7 @@ it("the page's route answers with the address that the proxy has seen, beside th
     'dist/index.html': 'the page',
   });
   const settings = { COLLECTIONS: join(folder, 'collections.ts'), PUBLIC_DIR: join(folder, 'dist'), TRUST_PROXY: '1' };
-  await using server = await startServer(settings);
+  await using server = await startServer({ ...settings, ACCESS: 'open' });
 
   const answer = await fetch(`${server.url}/api/address`, { headers: { 'x-forwarded-for': 'forged, 192.0.2.7' } });
 

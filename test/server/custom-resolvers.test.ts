@@ -73,7 +73,12 @@ it('may be a trusted document, and is in the audit log with all that it writes',
 });
 
 it('costs its client as much as other mutations', async () => {
-  await using limited = await openServer({ COLLECTIONS, TRUST_PROXY: '1', CLIENT_COST_PER_MINUTE: '100' });
+  await using limited = await openServer({
+    COLLECTIONS,
+    ACCESS: 'open',
+    TRUST_PROXY: '1',
+    CLIENT_COST_PER_MINUTE: '100',
+  });
   const purchases = Array.from({ length: 10 }, (_, index) => `p${index}: checkOut(product: "a", pieces: 1) { _id }`);
   const { errors } = await limited.ask(`mutation { ${purchases} }`, {}, { 'x-forwarded-for': '203.0.113.7' });
   expect(errors).toMatchObject([{ extensions: { code: 'OPERATION_TOO_COSTLY' } }]);

@@ -302,7 +302,7 @@ describe('pages of other sites', () => {
   );
 
   it('are logged once each, with the setting that allows them and the client behind a trusted proxy', async () => {
-    await using logging = await startServer({ LOG_LEVEL: 'warn', TRUST_PROXY: '1' });
+    await using logging = await startServer({ LOG_LEVEL: 'warn', TRUST_PROXY: '1', ACCESS: 'open' });
     const from = (origin: string) =>
       logging.ask('{ __typename }', {}, { origin, 'x-forwarded-for': '198.51.100.1, 203.0.113.9' });
     for (const origin of ['https://one.example', 'https://one.example', 'https://two.example']) {
