@@ -61,7 +61,7 @@ const foldersOverlap = (one: string, other: string): boolean =>
   eitherBeginsOther(join(realPathOf(one), sep), join(realPathOf(other), sep));
 
 /** Follows symbolic links as far as the path exists. */
-function realPathOf(path: string): string {
+export function realPathOf(path: string): string {
   try {
     return realpathSync.native(path);
   } catch {

@@ -1,7 +1,8 @@
 /** The faults that concern several settings together, each with its remedy. */
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { type BlobStore, blobStoreMethods } from '../../uploads/blobs/blob-store.ts';
-import { overlapsWithBackups, type Places } from './backups.ts';
+import { privateFilesIn } from '../page/private-files.ts';
+import { overlapsWithBackups, type Places, realPathOf } from './backups.ts';
 import { functionFaults } from './define-server.ts';
 import { isSet, type Source } from './source.ts';
 
@@ -66,9 +67,9 @@ export function* conflicts(source: Source, values: Switches, isExposed: boolean)
   yield* identityConflicts(source, isExposed);
 }
 
-/** Whether a path is the folder, or lies below it. */
-export function isInside(path: string, folder: string): boolean {
-  const way = relative(folder, path);
+/** Whether a path is the folder, or lies below it, once symbolic links are followed. */
+function isInside(path: string, folder: string): boolean {
+  const way = relative(realPathOf(folder), realPathOf(path));
   return way.split(sep)[0] !== '..' && !isAbsolute(way);
 }
 
@@ -78,16 +79,23 @@ function* pageConflicts(
   pageFolder: string,
   values: Switches,
 ): Generator<string> {
+  const pathOf = (text: string | undefined) => (text?.trim() ? resolve(folder, text.trim()) : undefined);
   const privatePaths = {
     "the app's own folder": folder,
     'the definitions': resolve(folder, environment.COLLECTIONS ?? ''),
+    'the env file': pathOf(environment.TIDELINE_DOTENV),
+    [name('TLS_KEY_FILE')]: pathOf(environment.TLS_KEY_FILE),
     [name('DATA_DIR')]: values.dataFolder,
     [name('AUDIT_LOG')]: values.auditFile,
     [name('BACKUP_TO')]: values.backupTo?.kind === 'folder' ? values.backupTo.path : undefined,
   };
   const exposed = Object.entries(privatePaths).find(([, path]) => path !== undefined && isInside(path, pageFolder));
-  if (exposed === undefined) return;
-  yield `${name('PUBLIC_DIR')}: holds ${exposed[0]}, which everybody could then read: name the folder of the built page alone, such as dist`;
+  const faultOf = (held: string, remedy: string) =>
+    `${name('PUBLIC_DIR')}: holds ${held}, which everybody could then read: ${remedy}`;
+  if (exposed !== undefined) yield faultOf(exposed[0], 'name the folder of the built page alone, such as dist');
+  else
+    for (const file of privateFilesIn(pageFolder))
+      yield faultOf(file, 'move it out, also from the sources of the page');
 }
 
 function* blobStoreConflicts(store: BlobStore, values: Switches): Generator<string> {

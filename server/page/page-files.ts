@@ -2,6 +2,7 @@
 import type { Stats } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
+import { isHidden, isPrivateFile } from './private-files.ts';
 
 export interface PageFile {
   /** Absolute, and without symbolic links. */
@@ -11,9 +12,6 @@ export interface PageFile {
 
 /** A backslash is a separator on Windows, where a colon names a drive or a file's hidden stream. */
 const forbiddenCharacters = /[\\:\0]/;
-
-/** Names with a leading dot are secrets, such as `.env` and `.git`, or lead out of the folder. */
-const isHidden = (name: string): boolean => name.startsWith('.') && name !== '.well-known';
 
 /** @param path of a request, as it was sent @returns undefined if the path may name no file */
 export function decodedPath(path: string): string | undefined {
@@ -41,7 +39,7 @@ async function fileAt(folder: string, name: string): Promise<PageFile | undefine
   const path = await realpath(join(root, name));
   if (!path.startsWith(root + sep)) return undefined;
   const stats = await stat(path);
-  return stats.isFile() ? { path, stats } : undefined;
+  return stats.isFile() && !isPrivateFile(path) ? { path, stats } : undefined;
 }
 
 const codesOfMissing: readonly unknown[] = ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP', 'EINVAL'];

@@ -15,12 +15,22 @@ export interface PageOptions {
   readonly mayCompress: (request: IncomingMessage) => boolean;
 }
 
-/** Vite and Next.js put a hash of the content into these names. A word such as `-settings.js` is no hash. */
-const hashedPath = /^\/assets\/.+-(?![a-z-]{8}\.)[\w-]{8}\.(?:js|css|woff2)$|^\/_next\/static\//;
+/** Vite ends these names with eight characters, which may be a hash of the content. */
+const assetPath = /^\/assets\/.+-(?<ending>[\w-]{8})\.(?:js|css|woff2)$/;
+
+/**
+ * Matches what people write, such as `SemiBold`, `react-18` and `d3-scale`. Some hashes match too, which only costs
+ * their files a request at each visit.
+ */
+const wordsOrVersion = /[a-z]{4}|\d{4}|^(?:[A-Z]?[a-z]{2,}|[A-Z]{2,}|v?\d+|[-_])+$/;
+
+function hasHash(path: string): boolean {
+  const ending = assetPath.exec(path)?.groups?.ending;
+  return ending === undefined ? path.startsWith('/_next/static/') : !wordsOrVersion.test(ending);
+}
 
 /** Browsers ask again for all other files, so that a deploy shows at the next visit. */
-const cachingOf = (path: string): string =>
-  hashedPath.test(path) ? 'public, max-age=31536000, immutable' : 'no-cache';
+const cachingOf = (path: string): string => (hasHash(path) ? 'public, max-age=31536000, immutable' : 'no-cache');
 
 export function pageHandler({ folder, mayCompress }: PageOptions) {
   const tags = new ContentTags();

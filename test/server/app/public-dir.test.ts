@@ -1,5 +1,5 @@
 /** PUBLIC_DIR: the built page, served beside the API. */
-import { symlink, utimes, writeFile } from 'node:fs/promises';
+import { rm, symlink, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
@@ -20,6 +20,8 @@ async function openPage(settings: Readonly<Record<string, string>> = {}) {
     'dist/assets/index-Bx3k9_aQ.js': script,
     'dist/assets/page-settings.js': 'no hash',
     'dist/.env': 'secret',
+    'dist/sky.env': 'a texture',
+    'dist/authority.pem': '-----BEGIN CERTIFICATE-----',
     'dist/.well-known/assetlinks.json': '[]',
   });
   const server = await openServer({ PUBLIC_DIR: join(folder, 'dist'), ...settings });
@@ -86,6 +88,16 @@ it('lets browsers keep only the files whose names have a hash', async () => {
   expect(await cachingOf('/')).toBe('no-cache');
 });
 
+it.each(['Roboto-SemiBold.woff2', 'vendor-react-18.js', 'lib-d3-scale.js', 'app-20260101.css', 'Inter-BOLD-700.woff2'])(
+  'takes no word or version for a hash, as in %s',
+  async (name) => {
+    await using page = await openPage();
+    await writeFile(join(page.folder, 'dist/assets', name), 'version 1');
+
+    expect((await sendRaw(page.url, `/assets/${name}`)).headers['cache-control']).toBe('no-cache');
+  },
+);
+
 it('shows the next build although its file has the same size and time', async () => {
   await using page = await openPage();
   const file = join(page.folder, 'dist/index.html');
@@ -121,4 +133,44 @@ it.each([
   const exists = (path: string) => !path.endsWith('missing');
 
   expect(() => readConfiguration(settings, 'test', process.cwd(), exists)).toThrow(fault);
+});
+
+const privateFiles = {
+  'production.env': 'ADMIN_SECRET=secret',
+  'old/production.env.bak': '# Ours\nexport JWT_SECRET=secret',
+  'tls/server.pem': '-----BEGIN EC PRIVATE KEY-----',
+  'copy/replica.mdb': 'documents',
+};
+
+it('refuses to start with private files in the folder, and names each', async () => {
+  const files = Object.entries(privateFiles).map(([name, text]) => [`dist/${name}`, text]);
+  const folder = await appFolder(Object.fromEntries(files));
+
+  for (const name of Object.keys(privateFiles))
+    expect(() => readConfiguration({ PUBLIC_DIR: 'dist' }, 'test', folder)).toThrow(`PUBLIC_DIR: holds ${join(name)},`);
+});
+
+it.each([
+  [{ PUBLIC_DIR: 'to-app' }, "the app's own folder"],
+  [{ PUBLIC_DIR: 'dist', DATA_DIR: 'to-dist/data' }, 'DATA_DIR'],
+  [{ PUBLIC_DIR: 'to-dist', TIDELINE_DOTENV: 'dist/settings' }, 'the env file'],
+  [{ PUBLIC_DIR: 'dist', TLS_KEY_FILE: 'to-dist/settings' }, 'TLS_KEY_FILE'],
+])('follows symbolic links, and refuses to start with %j', async (settings, held) => {
+  const folder = await appFolder({ 'dist/settings': '' });
+  await symlink(folder, join(folder, 'to-app'), 'junction');
+  await symlink(join(folder, 'dist'), join(folder, 'to-dist'), 'junction');
+
+  expect(() => readConfiguration(settings, 'test', folder)).toThrow(`PUBLIC_DIR: holds ${held},`);
+});
+
+it('serves no private file that arrives after the start, but public files with the same endings', async () => {
+  await using page = await openPage();
+  const statusOf = async (name: string) => (await sendRaw(page.url, `/${name}`)).status;
+  expect([await statusOf('sky.env'), await statusOf('authority.pem')]).toEqual([200, 200]);
+
+  await rm(join(page.folder, 'dist'), { recursive: true });
+  await symlink(await appFolder({ ...privateFiles, 'a.txt': 'a' }), join(page.folder, 'dist'), 'junction');
+
+  expect(await statusOf('a.txt')).toBe(200);
+  for (const name of Object.keys(privateFiles)) expect(await statusOf(name), name).toBe(404);
 });
