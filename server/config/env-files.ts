@@ -1,11 +1,10 @@
 /** Reads the env files of an app, which give the variables that the real environment lacks. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { parseEnv } from 'node:util';
 import { ConfigurationError } from '../../common/errors.ts';
 import { envFilesIn } from './app-files.ts';
+import { decodeEnvFile, envLinesIn, faultOf, linesInEffect } from './env-lines.ts';
 import type { Environment } from './kinds.ts';
-import { lostSettings } from './settings-file.ts';
 
 interface EnvFiles {
   readonly variables: Environment;
@@ -20,11 +19,14 @@ export function readEnvFiles(environment: Environment, folder: string): EnvFiles
   if (named && paths.length === 0) {
     throw new ConfigurationError([`--dotenv: there is no file ${resolve(folder, named)}: name an existing env file`]);
   }
-  const files = paths.map(readEnvFile);
-  return {
-    variables: Object.assign({}, ...files.map(({ variables }) => variables)),
-    faults: files.flatMap(({ faults }) => faults),
-  };
+  let variables: Environment = {};
+  const faults: string[] = [];
+  for (const path of paths.toReversed()) {
+    const file = readEnvFile(path, { ...variables, ...environment });
+    variables = { ...file.variables, ...variables };
+    faults.unshift(...file.faults);
+  }
+  return { variables, faults };
 }
 
 /** @throws {ConfigurationError} lists every fault of the files */
@@ -47,9 +49,14 @@ function addToProcess(variables: Environment): void {
 /** Python's virtual environments are often folders called `.env`. */
 const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
 
-function readEnvFile(path: string): EnvFiles {
-  const bytes = bytesOf(path);
-  return { variables: { ...parseEnv(bytes.toString()) }, faults: lostSettings(bytes, basename(path)) };
+function readEnvFile(path: string, environment: Environment): EnvFiles {
+  const text = decodeEnvFile(bytesOf(path));
+  if (text.includes('\0')) return { variables: {}, faults: [`${basename(path)}: save the file as UTF-8`] };
+  const lines = linesInEffect(envLinesIn(text), environment);
+  return {
+    variables: Object.fromEntries(lines.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]]))),
+    faults: lines.flatMap((line) => faultOf(line, basename(path))),
+  };
 }
 
 function bytesOf(path: string): Buffer {

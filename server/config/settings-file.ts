@@ -6,12 +6,12 @@
 import { readFileSync, statSync } from 'node:fs';
 import { parseArgs, parseEnv } from 'node:util';
 import { ConfigurationError } from '../../common/errors.ts';
+import { decodeEnvFile, envLinesIn, faultOf, linesInEffect } from './env-lines.ts';
 import { endLines } from './near-misses.ts';
-import { variableNames } from './settings.ts';
 
 const files = { type: 'string', multiple: true } as const;
 
-/** @param nodeArguments usually process.execArgv @throws {ConfigurationError} Node has lost a setting */
+/** @param nodeArguments usually process.execArgv @throws {ConfigurationError} Node has lost or changed a variable */
 export function checkSettingsFiles(nodeArguments: readonly string[]): void {
   const options = { 'env-file': files, 'env-file-if-exists': files };
   const { values } = parseArgs({ args: [...nodeArguments], options, strict: false });
@@ -19,27 +19,18 @@ export function checkSettingsFiles(nodeArguments: readonly string[]): void {
     .map(String)
     // A pipe can be read only once.
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
-    .flatMap((path) => lostSettings(readFileSync(path), path));
+    .flatMap((path) => lostVariables(readFileSync(path), path));
   if (faults.length > 0) throw new ConfigurationError(faults);
 }
 
-/** The name and the rest of a line that sets a variable, in any of the usual notations. */
-const assignment = /^[^\w#;/]*(?:export\s+|set\s+|\$env:)?(\w+)["']?(\s*[=:].*|\s+\S+\s*)$/;
-
-export function lostSettings(bytes: Buffer, path: string): readonly string[] {
+function lostVariables(bytes: Buffer, path: string): readonly string[] {
   const text = bytes.toString();
   const read = new Map(Object.entries(parseEnv(text)));
   // UTF-16 has a zero byte beside each character of ASCII.
-  const lines = text.replaceAll('\0', '').split(/\r\n?|\n/);
-  const ofOthers = [...read].flatMap(([name, value]) =>
-    variableNames.includes(name) ? [] : String(value).split('\n').slice(1),
-  );
-  return lines.flatMap((line, index) => {
-    const [, name = '', rest = ''] = assignment.exec(line) ?? [];
-    if (!variableNames.includes(name) || ofOthers.includes(line)) return [];
-    const place = `${name}: Node does not read line ${index + 1} of ${path}`;
-    if (!read.has(name)) return [`${place}: ${remedyFor(text)}`];
-    return read.get(name) === '' && rest.startsWith('=#') ? [`${place}: put quotes around a value with #`] : [];
+  const lines = envLinesIn(decodeEnvFile(bytes).replaceAll('\0', ''));
+  return linesInEffect(lines, {}).flatMap((line) => {
+    if (line.problem !== undefined || read.get(line.name) === line.value) return faultOf(line, path);
+    return [`${line.name}: Node does not read line ${line.number} of ${path}: ${remedyFor(text)}`];
   });
 }
 

@@ -267,8 +267,8 @@ describe('env files', { timeout: 120_000 }, () => {
     await expectToSay([cli, 'print-schema', '--dotenv', 'other.env'], '--dotenv: there is no file');
     await rm(join(folder.path, 'tideline.config.ts'));
     await expectToSay([cli, 'print-schema'], 'read env local real');
-    await writeFiles(folder.path, { '.env': '\uFEFFPORT=1' });
-    await expectToSay([cli, 'print-schema'], 'PORT: Node does not read line 1 of .env: save the file without a byte');
+    await writeFiles(folder.path, { '.env': 'PORT=1#2' });
+    await expectToSay([cli, 'print-schema'], 'PORT: line 1 of .env has a #, which begins a comment');
   });
 });
 

@@ -172,6 +172,7 @@ describe('a file for node --env-file', () => {
   ])('never loses a setting silently, if it has %s', (_, content) => {
     // Which of these Node reads depends on its version.
     const [fault] = faultsOf(() => expect(check(content)).toMatchObject({ keys: { secret }, audience: 'shop' }));
-    if (fault !== undefined) expect(fault).toMatch(/^JWT_SECRET: Node does not read line \d of .*tideline\.env: /);
+    if (fault !== undefined)
+      expect(fault).toMatch(/^(?:JWT_SECRET|TZ): (?:Node does not read )?line \d of .*tideline\.env/);
   });
 });
