@@ -1,13 +1,15 @@
 /** Finds the files of the app that the server runs. */
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { sdlFilesOf } from './sdl-files.ts';
 
 const specifiers = /\b(?:from|import|require)\s*\(?\s*['"](\.[^'"\n]+)['"]/g;
 const endings = ['', '.ts', '.mts', '.cts', '.tsx', '.js', '.mjs', '.cjs', '.jsx', '.json', '/index.ts', '/index.js'];
 
 /**
  * @returns absolute paths of the entries and of all files that they import by relative paths, directly or indirectly.
- * For an import that leads nowhere, it has each path at which the file may still be created
+ * For an import that leads nowhere, it has each path at which the file may still be created. It also has the SDL files
+ * that these files read
  */
 export function filesOf(entries: readonly string[]): readonly string[] {
   const found = new Set(entries.map((entry) => resolve(entry)));
@@ -19,7 +21,7 @@ export function filesOf(entries: readonly string[]): readonly string[] {
       for (const path of imported === undefined ? candidates : [imported]) found.add(path);
     }
   }
-  return [...found];
+  return [...new Set([...found].flatMap((file) => [file, ...sdlFilesOf(file, textOf(file))]))];
 }
 
 /** TypeScript lets an import of `notes.js` mean `notes.ts`. */

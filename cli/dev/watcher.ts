@@ -6,6 +6,7 @@ import { messageOf } from '../client/server.ts';
 import { textOf } from './imported-files.ts';
 import { sourceFolders } from './own-source.ts';
 import { say } from './say.ts';
+import { isSdlFile } from './sdl-files.ts';
 
 /** `source` is Tideline's own code. */
 type Part = 'app' | 'source';
@@ -36,7 +37,8 @@ export class Watcher {
     // A path may be a large folder: Python's virtual environments are often called `.env`.
     const app = watch(files, { ignoreInitial: true, depth: 0 })
       .on('all', (_event, path) => {
-        if (codeFiles.includes(path) || this.#hasNewText(path)) this.#note('app');
+        // Each restart may write an SDL file again, as that of `--schema-file`.
+        if ((codeFiles.includes(path) && !isSdlFile(path)) || this.#hasNewText(path)) this.#note('app');
       })
       .on('error', sayError);
     this.#app = app;
