@@ -8,17 +8,25 @@ import { serve } from '../uploads/fixtures.ts';
 
 type Objects = Map<string, { readonly bytes: Buffer; writtenAt: number }>;
 
-export async function startMockBucket() {
+/** @param host if given, the bucket refuses all other host names, and expects no bucket's name in the path */
+export async function startMockBucket(host?: string) {
   const objects: Objects = new Map();
   /** The HTTP methods for which the credentials lack the permission. */
   const deniedMethods = new Set<string>();
   const server = await serve(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://127.0.0.1');
-    const key = decodeURIComponent(pathname.split('/').slice(2).join('/'));
+    const key = decodeURIComponent(
+      pathname
+        .split('/')
+        .slice(host === undefined ? 2 : 1)
+        .join('/'),
+    );
     const [bytes, found] = [await buffer(request), objects.get(key)];
     const prefix = searchParams.get('prefix') ?? '';
     const refuse = (status: number, code: string) =>
       void response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`);
+    if (host !== undefined && !request.headers.host?.startsWith(`${host}:`))
+      return refuse(403, 'PathStyleDomainForbidden');
     if (deniedMethods.has(request.method ?? '')) return refuse(403, 'AccessDenied');
     if (/[^/]$/.test(prefix)) return refuse(400, 'InvalidRequest');
     if (key === '') return void response.end(listing(objects, prefix, searchParams.has('delimiter')));

@@ -10,6 +10,8 @@ export interface BucketAddress {
   readonly region: string | undefined;
   /** Whether requests may have Amazon's checksums, for which some other servers refuse them. */
   readonly hasChecksums: boolean;
+  /** Whether the bucket's name goes into the path of a request, or else into its host. */
+  readonly isPathStyle: boolean;
 }
 
 const pattern = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/([\w!.*'()/-]*))?$/;
@@ -35,7 +37,18 @@ export function parseBucketAddress(
     // Servers other than Amazon's need one for signatures, and most take any.
     region: AWS_REGION || AWS_DEFAULT_REGION || (endpoint === undefined ? undefined : 'us-east-1'),
     hasChecksums: endpoint === undefined || Boolean(environment.AWS_REQUEST_CHECKSUM_CALCULATION),
+    // Names such as bucket.localhost rarely resolve where people run a server of their own.
+    isPathStyle: forcedPathStyle(environment.AWS_S3_FORCE_PATH_STYLE) ?? endpoint !== undefined,
   };
+}
+
+/** @throws {RangeError} */
+function forcedPathStyle(text = ''): boolean | undefined {
+  const word = text.trim().toLowerCase();
+  if (word === '') return undefined;
+  if (['true', '1', 'yes', 'on'].includes(word)) return true;
+  if (['false', '0', 'no', 'off'].includes(word)) return false;
+  throw new RangeError('set AWS_S3_FORCE_PATH_STYLE to true or false');
 }
 
 /** The same text for all spellings of one address. */

@@ -22,13 +22,13 @@ const withoutChecksums = {
  * @param silenceMilliseconds how long the bucket may leave a request without any byte
  */
 export function openBucketClient(
-  { endpoint, region, hasChecksums }: BucketAddress,
+  { endpoint, region, hasChecksums, isPathStyle }: BucketAddress,
   silenceMilliseconds: number = attachmentLimits.bucketSilenceMilliseconds,
 ): S3Client {
   return new S3Client({
     ...(region === undefined ? {} : { region }),
-    // Names such as bucket.localhost rarely resolve where people run a server of their own.
-    ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
+    ...(endpoint === undefined ? {} : { endpoint }),
+    forcePathStyle: isPathStyle,
     ...(hasChecksums ? {} : withoutChecksums),
     requestHandler: {
       connectionTimeout: attachmentLimits.bucketConnectMilliseconds,

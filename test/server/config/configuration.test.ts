@@ -133,7 +133,7 @@ describe('configuration', () => {
       hasTls: false,
       shutdownDelaySeconds: 0,
       dataFolder: resolve('/var/lib/tideline'),
-      bucket: { name: 'shop-files', prefix: 'tideline/', hasChecksums: true },
+      bucket: { name: 'shop-files', prefix: 'tideline/', hasChecksums: true, isPathStyle: false },
       redirectsToBucket: true,
       redisUrl: 'rediss://user:secret@redis.example.org:6380/2',
       namespace: 'staging',

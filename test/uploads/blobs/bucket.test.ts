@@ -157,12 +157,18 @@ it('prunes its folder while the bucket does not list its parts', async () => {
 
 it('takes the address of a bucket with the server and region that all AWS tools use', () => {
   const name = 'my.bucket';
-  expect(parseBucketAddress('s3://my.bucket', {})).toEqual({ name, prefix: '', hasChecksums: true });
+  expect(parseBucketAddress('s3://my.bucket', {})).toEqual({
+    name,
+    prefix: '',
+    hasChecksums: true,
+    isPathStyle: false,
+  });
   expect(parseBucketAddress('s3://my.bucket/a//b', { AWS_REGION: 'eu-west-1' })).toEqual({
     name,
     prefix: 'a/b/',
     region: 'eu-west-1',
     hasChecksums: true,
+    isPathStyle: false,
   });
   const endpoint = 'http://127.0.0.1:9000';
   expect(parseBucketAddress('s3://my.bucket/', { AWS_ENDPOINT_URL: endpoint })).toEqual({
@@ -171,6 +177,7 @@ it('takes the address of a bucket with the server and region that all AWS tools 
     endpoint,
     region: 'us-east-1',
     hasChecksums: false,
+    isPathStyle: true,
   });
   const withChecksums = { AWS_ENDPOINT_URL: endpoint, AWS_REQUEST_CHECKSUM_CALCULATION: 'WHEN_SUPPORTED' };
   expect(parseBucketAddress('s3://my.bucket', withChecksums).hasChecksums).toBe(true);
