@@ -25,14 +25,14 @@ jobs:
       image: node:${{ inputs.node }}-bookworm
       options: --init --shm-size=2g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # test/releases builds the last release.
           fetch-depth: 0
           persist-credentials: false
       - name: Trust the clone, which belongs to the runner's user
         run: git config --system --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-version: 2.9.0-0
           micromamba-binary-path: /usr/local/bin/micromamba
