@@ -58,9 +58,15 @@ function decoded(text: string): string {
   }
 }
 
-/** @throws {BadUserInputError} */
+/** The characters that a name may have only between quotes (RFC 5322, section 3.2.3). Mail programs accept a dot. */
+const specials = /[()[\]:;@\\,"]/;
+
+/** @returns the sender, with quotes around a name that needs them @throws {BadUserInputError} */
 export function checkedSender(given: string): string {
-  const address = /^[^<>\p{Cc}]*<(.*)>$/u.exec(given)?.[1] ?? given;
-  if (/^[^\s<>@]+@[^\s<>@]+$/.test(address)) return given;
+  const [, name = '', address = given] = /^([^<>\p{Cc}]*?)\s*<(.*)>$/u.exec(given) ?? [];
+  if (/^[^\s<>@(),:;"]+@[^\s<>@(),:;"]+$/.test(address)) {
+    if (!specials.test(name) || /^"[^"\\]*"$/.test(name)) return given;
+    if (!/["\\]/.test(name)) return `"${name}" <${address}>`;
+  }
   throw new BadUserInputError('--mail-from', 'give an address such as hello@example.org, or Notes <hello@example.org>');
 }

@@ -25,7 +25,8 @@ function converse(socket: Socket, mails: Mail[]): void {
   let content: string[] | undefined;
   socket.write('220 ready\r\n');
   createInterface({ input: socket, crlfDelay: Number.POSITIVE_INFINITY }).on('line', (line) => {
-    if (content === undefined) {
+    if (content === undefined && line === 'STARTTLS') socket.write('502 not implemented\r\n');
+    else if (content === undefined) {
       if (line === 'DATA') content = [];
       socket.write(line === 'DATA' ? '354 go on\r\n' : '250 ok\r\n');
     } else if (line === '.') {

@@ -18,7 +18,10 @@ export async function sendMail(mail: Mail): Promise<void> {
 async function deliver({ to, subject, text, link }: Mail): Promise<void> {
   const { SMTP_URL: url, MAIL_FROM: from } = process.env;
   if (url) {
-    await createTransport({ url, ...timeouts }).sendMail({ from, to, subject, text: `${text}\n\n${link}\n` });
+    // Otherwise the password would travel unencrypted if the service, or an attacker between, offers no STARTTLS.
+    const requireTLS = new URL(url).password !== '';
+    const transport = createTransport({ url, requireTLS, ...timeouts });
+    await transport.sendMail({ from, to, subject, text: `${text}\n\n${link}\n` });
     return;
   }
   // A link opens an account, so it must never reach a production log.

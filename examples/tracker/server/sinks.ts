@@ -25,7 +25,9 @@ async function send(address: string, subject: string): Promise<void> {
   const { createTransport } = await import('nodemailer');
   // A user has typed the address. As a plain text, it could name several recipients.
   const to = { name: '', address };
-  await createTransport(SMTP_URL).sendMail({ from: MAIL_FROM, to, subject, text: `${subject}.\n\n${PUBLIC_URL}\n` });
+  // A password must not travel unencrypted.
+  const transport = createTransport({ url: SMTP_URL, requireTLS: new URL(SMTP_URL).password !== '' });
+  await transport.sendMail({ from: MAIL_FROM, to, subject, text: `${subject}.\n\n${PUBLIC_URL}\n` });
 }
 
 /**
