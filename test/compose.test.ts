@@ -145,9 +145,10 @@ describe.each(templates)('the deployment of %s', (folder) => {
     });
   });
 
-  it('publishes only Caddy, and gives the secrets to no page', () => {
+  it('publishes only Caddy, and gives the secrets to the server alone', () => {
     expect(namesWith('ports')).toEqual(['caddy']);
     expect(namesWith('env_file')).toEqual(['caddy', 'server']);
+    expect(single.services.caddy?.env_file).toBe('caddy.env');
   });
 
   it('keeps production.env out of Git and out of the image', () => {

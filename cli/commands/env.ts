@@ -14,6 +14,8 @@ interface Flags {
 }
 
 const file = 'production.env';
+/** Caddy needs only the address, so its container gets none of the secrets. */
+const caddyFile = 'caddy.env';
 
 export const command = new Command('env')
   .description(`Writes ${file}, with fresh secrets. If the file exists, its secrets and your own lines stay.`)
@@ -29,6 +31,7 @@ export const command = new Command('env')
     };
     const { text, newSecrets } = productionSettings(deployment, await formerText());
     await savePrivately(text);
+    if (existsSync('Caddyfile')) await writeFile(caddyFile, `PUBLIC_URL=${deployment.origin}\n`);
     console.log(reportOf(deployment, newSecrets));
   });
 
@@ -68,6 +71,7 @@ function reportOf({ origin, smtpUrl }: Deployment, newSecrets: readonly string[]
     `Wrote ${file} for ${origin}. ${secrets}`,
     ...(smtpUrl === undefined ? [] : [`Mail goes through ${smtpUrl.host}.`]),
     'Keep the file out of Git, and keep a copy in a safe place.',
+    ...(existsSync('Caddyfile') ? [`Caddy gets the address from ${caddyFile}.`] : []),
     '',
     nextStep,
   ].join('\n');

@@ -11,7 +11,8 @@ services:
   caddy:
     <<: *service
     image: caddy:2.11
-    env_file: production.env
+    # `tideline env` writes this file too. It has only PUBLIC_URL.
+    env_file: caddy.env
     ports:
       - "80:80"
       - "443:443"

@@ -52,6 +52,12 @@ describe('tideline env', () => {
     expect(readdirSync(cwd).sort()).toEqual(['docker-compose.yml', 'package.json', 'production.env']);
   });
 
+  it('gives Caddy the address, and no secret', () => {
+    const { cwd, env } = newApp({ 'package.json': '{}', Caddyfile: '' });
+    env('app.example.org');
+    expect(parseEnv(readFileSync(join(cwd, 'caddy.env'), 'utf8'))).toEqual({ PUBLIC_URL: 'https://app.example.org' });
+  });
+
   it('keeps a sender that the user has chosen, when the domain changes', () => {
     const { env, file } = newApp({ 'package.json': '{}' });
     env('app.example.org', '--smtp-url', 'smtps://smtp.example.org', '--mail-from', 'hello@app.example.org');
@@ -153,8 +159,13 @@ it.each([
   expect(parseEnv(text)).toEqual({ MAIL_FROM: sender });
 });
 
+it.each(['Tasks @ Acme', 'Notes, Inc.', 'Re: (tasks)'])('the name %s of a sender gets quotes', (name) => {
+  expect(checkedSender(`${name} <a@b.org>`)).toBe(`"${name}" <a@b.org>`);
+});
+
 it('a sender is refused if it has no address, or if Node and Compose would read it differently', () => {
-  for (const sender of ['Ann', 'Ann <>', 'A\nB <a@b.org>']) expect(() => checkedSender(sender)).toThrow(/^--mail-from/);
+  for (const sender of ['Ann', 'Ann <>', 'a,b@c.org', 'The "best" @ Acme <a@b.org>', 'A\nB <a@b.org>'])
+    expect(() => checkedSender(sender)).toThrow(/^--mail-from/);
   expect(() => withSetting('', 'MAIL_FROM', "Ann's $5 <a@b.org>")).toThrow(/^MAIL_FROM: an env file cannot hold/);
 });
 

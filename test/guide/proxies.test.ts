@@ -9,7 +9,6 @@ import { parseEnv } from 'node:util';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { productionSettings } from '../../cli/production/production-settings.ts';
 import { showing } from '../servers/answers.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { eventReader } from '../servers/event-reader.ts';
@@ -118,10 +117,7 @@ it("without Compose, the Next.js template's Caddyfile sends each path to its pro
   await using _ = createServer((_request, response) => response.end('the page')).listen(pagePort, '127.0.0.1');
   const template = await readFile(join(root, 'create-tideline/template-next/Caddyfile'), 'utf8');
   await writeFile(join(folder, 'Caddyfile'), `{\n  admin off\n}\n${template.replace(/^:8080/m, `:${internalPort}`)}`);
-  await writeFile(
-    join(folder, 'production.env'),
-    productionSettings({ origin, smtpUrl: undefined, sender: undefined, packages: [] }).text,
-  );
+  await writeFile(join(folder, 'caddy.env'), `PUBLIC_URL=${origin}\n`);
   const block = withAddress(blockOf('docs/guide/deploy.md', 'sh', 'next').text, server.url);
   const [, settings = '', args = ''] = /^(.*) caddy (.*)$/m.exec(block.replaceAll(':3000', `:${pagePort}`)) ?? [];
   const env = { HOME: folder, ...parseEnv(settings.replaceAll(' ', '\n')) };
