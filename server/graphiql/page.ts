@@ -128,6 +128,30 @@ async function fetcher({ query, operationName, variables }, { headers, documentA
     : post(request, headers, documentAST);
 }
 
+// Headers hold tokens and the admin's secret, which must not outlast the page. Without shouldPersistHeaders,
+// GraphiQL still reads those that are stored, and its history plugin stores them with each query.
+const prefix = 'graphiql:';
+function withoutHeaders(key, text) {
+  if (key === prefix + 'headers') return '';
+  if (!['tabState', 'queries', 'favorites'].includes(key.slice(prefix.length))) return text;
+  try {
+    return JSON.stringify(JSON.parse(text), (name, value) => (name === 'headers' ? null : value));
+  } catch {
+    return '';
+  }
+}
+const storedKeys = () => Object.keys(localStorage).filter((key) => key.startsWith(prefix));
+const storage = {
+  getItem: (key) => localStorage.getItem(key),
+  setItem: (key, text) => localStorage.setItem(key, withoutHeaders(key, text)),
+  removeItem: (key) => localStorage.removeItem(key),
+  clear: () => storedKeys().forEach(storage.removeItem),
+  get length() {
+    return storedKeys().length;
+  },
+};
+for (const key of storedKeys()) storage.setItem(key, storage.getItem(key));
+
 // The page is the same for all visitors, so it asks which collection this one may see.
 async function firstCollection() {
   if (!settings.tabs.some((tab) => tab.isOfAnyCollection)) return undefined;
@@ -146,6 +170,8 @@ firstCollection().then((name = settings.anyCollection) => {
     title: 'Tideline',
     logo: settings.icon,
     fetcher,
+    storage,
+    shouldPersistHeaders: false,
     onEditQuery,
     defaultTabs: tabs,
     // A visitor who returns finds the tabs as they were left; without this, with an empty one more each time.

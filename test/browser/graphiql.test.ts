@@ -43,6 +43,7 @@ describe('GraphiQL in a browser', () => {
   async function open(
     visitor = browser,
     url = server.url,
+    search = '',
   ): Promise<{ page: Page; hosts: Set<string>; complaints: string[] }> {
     const page = await visitor.context.newPage();
     const hosts = new Set<string>();
@@ -55,7 +56,7 @@ describe('GraphiQL in a browser', () => {
     page.on('console', (message) => {
       if (message.type() === 'error') complaints.push(message.text());
     });
-    await page.goto(`${url}/graphql`);
+    await page.goto(`${url}/graphql${search}`);
     // The button ignores clicks until both editors exist.
     await page.locator('.graphiql-query-editor .view-lines').waitFor();
     await page.getByLabel('Result Window').locator('.view-lines').waitFor();
@@ -189,6 +190,53 @@ describe('GraphiQL in a browser', () => {
     await run(page, '"initial": true');
     expect(JSON.parse(sent[0] ?? '')).toEqual({ type: 'connection_init', payload: header });
     await page.close();
+  });
+
+  const storedText = (page: Page) => page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }])');
+  const isAdmin = '{ viewer { isAdmin } }';
+
+  it('stores its tabs without their headers', async () => {
+    await using closed = await openServer({ ADMIN_SECRET: adminSecret });
+    await using visitor = await openBrowser();
+    const { page } = await open(visitor, closed.url, `?query=${encodeURIComponent(isAdmin)}`);
+    await page.getByRole('button', { name: 'Headers' }).click();
+    await page.locator('.graphiql-editor-tool .graphiql-editor:not(.hidden)').click();
+    await page.keyboard.insertText(JSON.stringify(bearer(adminSecret)));
+    await run(page, '"isAdmin": true');
+    await page.locator('.graphiql-query-editor .view-lines').click();
+    await page.keyboard.press('Control+End');
+    await page.keyboard.insertText(' # edited');
+    await expect.poll(() => page.evaluate("localStorage['graphiql:tabState'] ?? ''")).toContain('# edited');
+
+    expect(await storedText(page)).not.toContain(adminSecret);
+    await page.close();
+    const again = await open(visitor, closed.url, `?query=${encodeURIComponent(`${isAdmin} # edited`)}`);
+    await run(again.page, '"isAdmin": false');
+  });
+
+  it('deletes the headers that are stored already, and keeps their queries', async () => {
+    await using closed = await openServer({ ADMIN_SECRET: adminSecret });
+    await using visitor = await openBrowser();
+    const headers = JSON.stringify(bearer(adminSecret));
+    const entry = { query: isAdmin, variables: null, headers, operationName: null };
+    const tab = { ...entry, id: 'one', title: 'Kept', hash: null, response: null };
+    const stored = {
+      'graphiql:headers': headers,
+      'graphiql:shouldPersistHeaders': 'true',
+      'graphiql:tabState': JSON.stringify({ activeTabIndex: 0, tabs: [tab] }),
+      'graphiql:queries': JSON.stringify({ queries: [entry] }),
+      'graphiql:favorites': JSON.stringify({ favorites: [{ ...entry, favorite: true, label: 'Starred' }] }),
+    };
+    const before = await visitor.context.newPage();
+    await before.goto(`${closed.url}/health/live`);
+    await before.evaluate(`Object.assign(localStorage, ${JSON.stringify(stored)}), undefined`);
+
+    const { page, complaints } = await open(visitor, closed.url, `?query=${encodeURIComponent(isAdmin)}`);
+
+    expect(await storedText(page)).not.toContain(adminSecret);
+    expect(await storedText(page)).toContain('Starred');
+    await run(page, '"isAdmin": false');
+    expect(complaints).toEqual([]);
   });
 
   it('asks for the password of the admin on a closed server, and then has the rights of the admin', async () => {
