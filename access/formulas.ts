@@ -72,7 +72,7 @@ function conditionsOf(rule: Rule | UpdateRule): readonly Formula[] {
   return [...sides, ...only.map(fact)];
 }
 
-function formulaOf(condition: Condition): Formula {
+export function formulaOf(condition: Condition): Formula {
   const words = inWords(condition);
   switch (condition.kind) {
     case 'and':

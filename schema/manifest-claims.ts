@@ -3,23 +3,21 @@
  * the server and may be secret. A device gets those that the app names, and those that its user would read anyway.
  */
 
-import { nothing } from '../access/judgement.ts';
+import { and, everybody, type Formula, formulaOf, implies, or } from '../access/formulas.ts';
 import type { Principal } from '../access/principal.ts';
-import type { Rights } from '../access/rights.ts';
 import { isGranted } from '../access/rule-list.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
-import { noRules } from '../definitions/rules.ts';
-import { serverFieldsOf } from '../definitions/server-fields.ts';
+import { ClaimReference, type Condition, type Grantee, noRules } from '../definitions/rules.ts';
+import { serverFieldAt, serverFieldsOf } from '../definitions/server-fields.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { isValueObject, type Value } from '../replica/values/value.ts';
+import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
 import { lastingClaims } from '../resolvers/typed/shared-tools.ts';
 
 interface User {
   readonly definitions: Definitions;
   readonly principal: Principal;
-  readonly rights: Rights;
 }
 
 const namedClaims = ({ deviceClaims = [] }: Definitions): readonly string[] => ['sub', ...deviceClaims];
@@ -34,12 +32,29 @@ export function fieldsOfWithheldClaims(definition: CollectionDefinition, user: U
   });
 }
 
-/** Whether the user can learn a claim by writing a document and reading it. Rules of fields are checked apart. */
-function canReadBack({ name, access = noRules }: CollectionDefinition, isOnCreate: boolean, user: User): boolean {
-  if (user.rights.visible(name) === nothing) return false;
-  const holder = { isSignedIn: true, roles: user.principal.roles };
-  const rules = isOnCreate ? access.create : [...access.create, ...access.update];
-  return rules.some(({ grantee }) => isGranted(grantee, holder));
+/**
+ * Whether the user can certainly learn a claim by writing a document and reading it: some read rule must follow from a
+ * rule that allows the write, or from the claims that the server stores. Rules of fields are checked apart.
+ */
+function canReadBack(definition: CollectionDefinition, isOnCreate: boolean, { principal }: User): boolean {
+  const { read, create, update } = definition.access ?? noRules;
+  const holder = { isSignedIn: true, roles: principal.roles };
+  const isOwn = ({ grantee }: { readonly grantee: Grantee }) => isGranted(grantee, holder);
+  const readable = or(read.filter(isOwn).map(({ where }) => formulaOfWhere(where)));
+  const stored = read.flatMap(({ where }) => storedClaimsIn(where, definition)).map(formulaOfWhere);
+  const afterCreation = create.filter(isOwn).map(({ where }) => and([formulaOfWhere(where), ...stored]));
+  const afterUpdate = isOnCreate ? [] : update.filter(isOwn).map(({ after }) => formulaOfWhere(after));
+  return [...afterCreation, ...afterUpdate].some((written) => implies(written, readable));
+}
+
+const formulaOfWhere = (where: Condition | undefined): Formula => (where ? formulaOf(where) : everybody);
+
+/** The parts of a condition that compare a field with the very claim that the server stores in it. */
+function storedClaimsIn(where: Condition | undefined, definition: CollectionDefinition): readonly Condition[] {
+  if (where && 'conditions' in where) return where.conditions.flatMap((part) => storedClaimsIn(part, definition));
+  if (where?.kind !== 'eq' || !(where.operand instanceof ClaimReference)) return [];
+  const source = serverFieldAt(definition, where.path.map(String))?.source;
+  return source?.kind === 'claim' && equalValues(source.path, where.operand.path) ? [where] : [];
 }
 
 /**

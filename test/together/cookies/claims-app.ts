@@ -15,6 +15,10 @@ export const claims = {
   upstreamKey: 'secret-key',
   risk: 'secret-risk',
   tier: 'secret-tier',
+  source: 'secret-source',
+  grade: 'secret-grade',
+  org: 'acme',
+  desk: 'north',
   score: 8_765,
   origin: { country: 'NO', address: 'secret-address' },
 };
@@ -67,6 +71,26 @@ const sourcesIn = ({ claim, collection, int, role, signedIn, string }: typeof la
     'Rating',
     { score: int({ max: 10, onCreate: claim('score') }) },
     { access: { create: signedIn } },
+  ),
+  tips: collection(
+    'Tip',
+    { source: string({ onCreate: claim('source') }), state: string({ write: role('staff') }) },
+    { access: { read: [role('staff'), signedIn({ state: { eq: 'published' } })], create: signedIn } },
+  ),
+  exams: collection(
+    'Exam',
+    { grade: string({ onCreate: claim('grade'), read: signedIn({ _id: { eq: 'sample' } }) }) },
+    { access: { read: signedIn, create: signedIn } },
+  ),
+  memos: collection(
+    'Memo',
+    { org: string({ onCreate: claim('org') }) },
+    { access: { read: signedIn({ org: { eq: claim('org') } }), create: signedIn } },
+  ),
+  calls: collection(
+    'Call',
+    { clerk: string(), desk: string({ onCreate: claim('desk') }) },
+    { access: { read: signedIn({ clerk: { eq: claim('sub') } }), create: signedIn({ clerk: { eq: claim('sub') } }) } },
   ),
   notices: collection(
     'Notice',

@@ -54,6 +54,13 @@ describe("a cookie's claims", () => {
     expect(data).toEqual({ upsertNote: { note: { team: 'red', country: 'NO' } } });
   });
 
+  it('reach the device if the read rule holds for whatever its user creates', async () => {
+    await using world = await World.open();
+    const { device } = await openSynced(world);
+
+    expect(JSON.stringify([...(await device.storage.read(''))]).match(/acme|north/g)).toEqual(['acme', 'north']);
+  });
+
   it.each([...Object.keys(withheldReads), 'held { hasKey }'])('leave %s to the server', async (field) => {
     await using world = await World.open();
     const { device, client, ask } = await openSynced(world);
