@@ -18,6 +18,7 @@ import type { Environment } from '../../server/config/kinds.ts';
 import { readTrustedDocuments } from '../../server/config/trusted-documents.ts';
 import { openCertificate } from '../../server/http/certificate.ts';
 import { openKeys } from '../../server/identity/keys.ts';
+import type { IdentitySettings } from '../../server/identity/settings.ts';
 import { checkGivesPasses } from '../../server/passes.ts';
 import { loadServerFile } from '../../server/process/app.ts';
 import { readEndpoints } from '../../server/sinks/sinks.ts';
@@ -33,6 +34,7 @@ export interface StartFaults {
   readonly faults: readonly string[];
   /** Undefined if the definitions have faults. */
   readonly app: NewApp | undefined;
+  readonly identity: IdentitySettings;
 }
 
 type Warn = (warning: string) => void;
@@ -48,17 +50,18 @@ export async function startFaults(environment: Environment, folder: string, warn
   // The server may run in a container or on another machine, so no path is a fault for being absent here.
   const { configuration, faults } = examineConfiguration(environment, hostname(), folder, () => true, definition);
   steps.faults.push(...faults);
+  const { identity } = configuration;
   await checkKeyFiles(steps, configuration);
   const definitionsFile = definitionsFileIn(environment, folder);
   const definitions = await steps.take(() => loadDefinitions(definitionsFile, file?.importFile));
-  if (definitions === undefined) return { faults: steps.faults, app: undefined };
+  if (definitions === undefined) return { faults: steps.faults, app: undefined, identity };
   for (const warning of ruleWarnings(definitions)) warn(warning);
   const schema = await steps.take(() => loadSchema(definitions, warn));
   await checkTogether(steps, configuration, definitions, environment);
   if (configuration.pageFolder !== undefined) steps.isHere('PUBLIC_DIR', configuration.pageFolder);
   const manifests = configuration.trustedDocumentFiles.filter((path) => steps.isHere('TRUSTED_DOCUMENTS', path));
   if (schema) await steps.take(() => readTrustedDocuments(manifests, withDeclaredRoots(schema)));
-  return { faults: steps.faults, app: schema && { definitions, schema } };
+  return { faults: steps.faults, app: schema && { definitions, schema }, identity };
 }
 
 /** A tideline.config.ts that cannot be run may have a sign-in, so the lack of keys is no known fault. */

@@ -12,6 +12,8 @@ import { parseKeypath } from '../../replica/values/keypath.ts';
 import { accessChanges } from '../check/access-changes.ts';
 import { genericChanges, withLeftOutDocuments } from '../check/api-changes.ts';
 import { argumentChanges } from '../check/argument-changes.ts';
+import { missingAudience } from '../check/audience.ts';
+import type { IdentitySettings } from '../../server/identity/settings.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
 import { deployedExposure } from '../check/deployed-exposure.ts';
@@ -49,21 +51,28 @@ const wouldNotStart = 'The server would not start, and say:';
 
 async function passes(options: Options, stopped: AbortSignal): Promise<boolean> {
   const { url, failOnWiderAccess } = options;
-  const { faults, app } = await startFaults(process.env, process.cwd(), warn);
-  const wouldStart = faults.length === 0;
-  if (!wouldStart) console.error([wouldNotStart, ...faults, ''].join('\n'));
+  const { faults, app, identity } = await startFaults(process.env, process.cwd(), warn);
+  if (faults.length > 0) console.error([wouldNotStart, ...faults, ''].join('\n'));
+  const wouldWork = acceptsTokens(identity) && faults.length === 0;
   if (app === undefined) return false;
   // Before the first deploy, there is nothing to compare with.
   const mustCompare = command.getOptionValueSource('url') === 'cli' || failOnWiderAccess;
   if (!mustCompare && !(await answers(url))) {
-    if (wouldStart) console.log('The settings and the definitions have no faults.');
+    if (wouldWork) console.log('The settings and the definitions have no faults.');
     console.log(`Nothing was compared: no server answers at ${url}. If one runs elsewhere, name it with --url.`);
-    return wouldStart;
+    return wouldWork;
   }
   // The check has failed already, so it waits for no server that is away.
-  const patience = wouldStart ? {} : { patienceMilliseconds: 0 };
+  const patience = wouldWork ? {} : { patienceMilliseconds: 0 };
   const server = new Server({ url, bearer: adminSecretIn(process.env), stopped, ...patience });
-  return (await passesComparison(server, app, options, stopped)) && wouldStart;
+  return (await passesComparison(server, app, options, stopped)) && wouldWork;
+}
+
+function acceptsTokens(identity: IdentitySettings): boolean {
+  const missing = missingAudience(identity);
+  if (missing?.isCertain) console.error(`Nobody could sign in, as ${missing.text}.\n`);
+  else if (missing) warn(missing.text);
+  return missing?.isCertain !== true;
 }
 
 /** A server that is only slow counts as answering, so that the comparison waits for it. */

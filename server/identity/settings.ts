@@ -33,8 +33,9 @@ export interface IdentitySettings {
   readonly authenticate?: Authenticate | undefined;
   /** Undefined if no tokens are accepted. */
   readonly keys: KeySource | undefined;
-  /** The required `iss` and `aud`; undefined for any. */
+  /** The required `iss`; undefined for any. */
   readonly issuer: string | undefined;
+  /** The required `aud`; undefined if tokens must have none. */
   readonly audience: string | undefined;
   readonly requiredClaims: readonly RequiredClaim[];
   /** The place of the user's id among the claims. Without it, `sub` may have the id, and only as a text. */

@@ -6,6 +6,7 @@ import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors
 import { claimAt } from '../../definitions/claims.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
+import { audienceProblem } from './audience.ts';
 import { parseClaims } from './claims-json.ts';
 import type { KeyName, Keys } from './keys.ts';
 import { isMet } from './required-claims.ts';
@@ -19,15 +20,17 @@ export async function verifyToken(
   settings: IdentitySettings,
   now: number,
 ): Promise<{ readonly principal: Principal; readonly key: KeyName }> {
-  const { issuer, audience, clockToleranceSeconds } = settings;
+  const { issuer, clockToleranceSeconds } = settings;
   try {
     const { payload, key } = await keys.verify(token, {
       ...(issuer !== undefined && { issuer }),
-      ...(audience !== undefined && { audience }),
       clockTolerance: clockToleranceSeconds,
       currentDate: new Date(now),
     });
-    return { principal: principalOfToken(payload, claimsOf(token), settings), key };
+    const claims = claimsOf(token);
+    const problem = audienceProblem(claims, settings);
+    if (problem !== undefined) throw refused(problem);
+    return { principal: principalOfToken(payload, claims, settings), key };
   } catch (error) {
     if (error instanceof StoreUnavailableError || error instanceof UnauthenticatedError) throw error;
     if (error instanceof errors.JWTExpired) throw expired();

@@ -9,6 +9,7 @@ import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors
 import { lateImport } from '../../common/late-import.ts';
 import { textOfAnnouncement } from '../../common/passes.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { audienceProblem } from '../identity/audience.ts';
 import type { Pass } from '../identity/pass-format.ts';
 import type { IdentitySettings } from '../identity/settings.ts';
 import type { SitePasses } from '../identity/site-passes.ts';
@@ -91,8 +92,8 @@ export class SpokePasses implements SitePasses {
 }
 
 /** @throws {UnauthenticatedError} */
-function checkIssuerAndAudience({ claims }: Pass['holder'], { issuer, audience }: IdentitySettings): void {
+function checkIssuerAndAudience({ claims }: Pass['holder'], settings: IdentitySettings): void {
+  const { issuer } = settings;
   if (issuer !== undefined && claims.iss !== issuer) throw refused("is for a token that lacks this spoke's JWT_ISSUER");
-  const isForAudience = audience === undefined || [claims.aud].flat().includes(audience);
-  if (!isForAudience) throw refused("is for a token that lacks this spoke's JWT_AUDIENCE");
+  if (audienceProblem(claims, settings)) throw refused("is for a token that lacks this spoke's JWT_AUDIENCE");
 }

@@ -77,6 +77,40 @@ describe('a token signed with a shared secret', () => {
   });
 });
 
+describe('a server without JWT_AUDIENCE', () => {
+  it.each([['some-other-app'], [['shop', 'some-other-app']]])('refuses a token for %j', async (aud) => {
+    const identity = await openSecret();
+
+    await expect(identity.identify(`Bearer ${await tokenOf({ sub: 'ada', aud })}`)).rejects.toMatchObject({
+      code: 'UNAUTHENTICATED',
+      message: expect.stringMatching(/some-other-app.*JWT_AUDIENCE/),
+    });
+  });
+
+  it.each([[undefined], [[]]])('accepts a token whose aud is %j', async (aud) => {
+    expect(await subjectOf(await openSecret(), await tokenOf({ sub: 'ada', ...(aud && { aud }) }))).toBe('ada');
+  });
+
+  it('accepts the aud that JWT_REQUIRED_CLAIMS names', async () => {
+    const identity = await openSecret({ requiredClaims: [{ path: ['aud'], values: ['shop', 'till'] }] });
+
+    expect(await subjectOf(identity, await tokenOf({ sub: 'ada', aud: 'till' }))).toBe('ada');
+    expect(await subjectOf(identity, await tokenOf({ sub: 'ada', aud: 'other' }))).toBe('UNAUTHENTICATED');
+  });
+
+  it.each([
+    ['/api/auth/jwks', 'https://app.example', 'ada'],
+    ['/api/auth/jwks', 'https://other.example', 'UNAUTHENTICATED'],
+    ['/oauth2/v1/keys', 'https://app.example', 'UNAUTHENTICATED'],
+  ])("takes only Better Auth's issuer for the audience: %s, %s", async (path, aud, outcome) => {
+    const iss = 'https://app.example';
+    await using issuer = await serveKeys(first.jwk);
+    const identity = await open({ kind: 'URL', url: new URL(path, issuer.url) }, { issuer: iss });
+
+    expect(await subjectOf(identity, await first.sign({ iss, aud }))).toBe(outcome);
+  });
+});
+
 describe('a token signed with the key of an issuer', () => {
   it('is accepted with a JWKS in a file', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'tideline-keys-'));

@@ -150,14 +150,14 @@ it('all replicas of a hub sign with one key', async () => {
 });
 
 it('a spoke that is stricter with tokens than its hub is as strict with passes', async () => {
-  const hub = await openPassHub();
+  const hub = await openPassHub({ settings: { JWT_REQUIRED_CLAIMS: '{"aud":["till",null]}' } });
   const shop = await hub.openSpoke('store-7', {
     settings: { JWT_REQUIRED_CLAIMS: '{"store":"7"}', JWT_AUDIENCE: 'till' },
   });
   await settled();
   const subjectWith = async (claims: object) => subjectAt(shop, await passOf(hub, 'ann', { ...claims }));
 
-  expect(await subjectWith({ store: '7', aud: ['till'] })).toBe('ann');
+  expect(await subjectWith({ store: '7', aud: 'till' })).toBe('ann');
   expect(await subjectWith({ store: '8', aud: 'till' })).toMatch(/JWT_REQUIRED_CLAIMS/);
   expect(await subjectWith({ store: '7' })).toMatch(/JWT_AUDIENCE/);
 });
