@@ -34,29 +34,32 @@ interface Way {
   readonly through: readonly Link[];
   /** The reference by which `some` found these documents. */
   readonly foundBy?: Path;
+  /** Whether a match takes a right away, as behind `not` or `none`. */
+  readonly isNegated: boolean;
 }
 
 /** A condition of one field. */
-interface Reached extends Way {
+export interface Reached extends Way {
   readonly condition: Comparison | Extract<Condition, { readonly kind: 'is' | 'some' }>;
 }
 
 function* reachedBy(condition: Condition | undefined, way: Way): Generator<Reached> {
   if (condition === undefined) return;
   if ('conditions' in condition) for (const member of condition.conditions) yield* reachedBy(member, way);
-  else if (condition.kind === 'not') yield* reachedBy(condition.condition, way);
+  else if (condition.kind === 'not') yield* reachedBy(condition.condition, { ...way, isNegated: !way.isNegated });
   else yield { ...way, condition };
+  const { isNegated } = way;
   if (condition.kind === 'is') {
     const through = [{ collection: way.collection, path: condition.path }, ...way.through];
-    yield* reachedBy(condition.condition, { collection: condition.collection, through });
+    yield* reachedBy(condition.condition, { collection: condition.collection, through, isNegated });
   } else if (condition.kind === 'some') {
     const { collection, reference } = condition;
-    yield* reachedBy(condition.condition, { collection, through: [], foundBy: reference });
+    yield* reachedBy(condition.condition, { collection, through: [], foundBy: reference, isNegated });
   }
 }
 
 const reachedIn = (collection: string, conditions: readonly (Condition | undefined)[]): readonly Reached[] =>
-  conditions.flatMap((whole) => [...reachedBy(whole, { collection, through: [] })]);
+  conditions.flatMap((whole) => [...reachedBy(whole, { collection, through: [], isNegated: false })]);
 
 /** The rules of a collection, and those of its fields. */
 export type Ruled = Pick<CollectionDefinition, 'access' | 'fieldRules'>;
@@ -73,16 +76,21 @@ const ofWrites = ({ access: { create, update, remove } = noRules, fieldRules = [
 
 const ofHistory = ({ access: { history = [] } = noRules }: Ruled) => history.map(({ where }) => where);
 
+const ofSight = (ruled: Ruled) => [...ofReads(ruled), ...ofFieldReads(ruled), ...ofHistory(ruled)];
+
 const ofAll = (ruled: Ruled) => [...ofReads(ruled), ...ofFieldReads(ruled), ...ofWrites(ruled), ...ofHistory(ruled)];
+
+/** The conditions of single fields in all the rules of a collection, each with the way to it. */
+export const reachedByRules = (name: string, ruled: Ruled): readonly Reached[] => reachedIn(name, ofAll(ruled));
 
 /** The conditions of single fields in all the rules. */
 export const conditionsIn = (ruled: Ruled): readonly Reached['condition'][] =>
   reachedIn('', ofAll(ruled)).map(({ condition }) => condition);
 
-/** The collections into which the rules of a collection follow references. */
-export const collectionsBehind = (definition: CollectionDefinition): ReadonlySet<string> =>
+/** The collections into which the rules of a collection follow references, with or without those for writes. */
+export const collectionsBehind = (definition: CollectionDefinition, forWrites: boolean): ReadonlySet<string> =>
   new Set(
-    reachedIn(definition.name, ofAll(definition)).flatMap(({ condition }) =>
+    reachedIn(definition.name, forWrites ? ofAll(definition) : ofSight(definition)).flatMap(({ condition }) =>
       condition.kind === 'is' || condition.kind === 'some' ? condition.collection : [],
     ),
   );

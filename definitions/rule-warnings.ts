@@ -37,7 +37,7 @@ function unsharedTargets({ collections, spokes }: Definitions): readonly string[
   return [...(spokes ?? [])].flatMap(([kind, scope]) => {
     const shared = scope.map(({ collection }) => collection);
     return collections.flatMap((definition) =>
-      [...(shared.includes(definition.name) ? collectionsBehind(definition) : [])]
+      [...(shared.includes(definition.name) ? collectionsBehind(definition, true) : [])]
         .filter((target) => !shared.includes(target))
         .map(
           (target) =>

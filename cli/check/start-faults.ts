@@ -6,7 +6,6 @@ import { ConfigurationError, DefinitionError } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { loadSchema } from '../../schema/load-schema.ts';
 import { withDeclaredRoots } from '../../schema/own-schema.ts';
 import { checkFit, isAttachable } from '../../server/attached.ts';
@@ -55,7 +54,6 @@ export async function startFaults(environment: Environment, folder: string, warn
   const definitionsFile = definitionsFileIn(environment, folder);
   const definitions = await steps.take(() => loadDefinitions(definitionsFile, file?.importFile));
   if (definitions === undefined) return { faults: steps.faults, app: undefined, identity };
-  for (const warning of ruleWarnings(definitions)) warn(warning);
   const schema = await steps.take(() => loadSchema(definitions, warn));
   await checkTogether(steps, configuration, definitions, environment);
   if (configuration.pageFolder !== undefined) steps.isHere('PUBLIC_DIR', configuration.pageFolder);

@@ -6,7 +6,6 @@ import { isUndecodable, StoreUnavailableError } from '../../common/errors.ts';
 import { forgettingLimits } from '../../common/limits/erasure.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { runsHere } from '../../definitions/runs-at.ts';
 import { TooLateFile } from '../../replica/lmdb/too-late.ts';
 import { decodeManifest } from '../../replica/log/manifest.ts';
@@ -90,7 +89,6 @@ function diagnoseDefinitions(
     return [advice('There is no collections.ts: every collection works, but without types, checks and rules')];
   }
   const found = [good(`${definitionsFile ?? 'The application'} defines ${counted(collections.length, 'collection')}`)];
-  found.push(...ruleWarnings(definitions).map((warning) => advice(`In ${warning}`)));
   const faults: string[] = [];
   for (const { name, target } of sinks.filter((sink) => runsHere(sink, hub !== undefined)))
     if (target?.kind === 'webhook') readEndpoint(name, target, environment, faults);

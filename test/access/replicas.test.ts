@@ -5,7 +5,7 @@ import { admin, type ClosedSite, openClosedSite, user, watch, write } from './cl
 
 const definitions = (read: string, fields = '') => `
   import { anyone, boolean, claim, collection, defineCollections, mapOf, path, role, signedIn, string } from 'tideline';
-  const member = signedIn(path('members', claim('sub')).exists());
+  const member = signedIn(path('members', claim('sub')).eq(true));
   export default defineCollections({
     plans: collection('Plan', { title: string(), ${fields} members: mapOf(boolean()) }, {
       access: { read: ${read}, create: member, update: member, remove: member },

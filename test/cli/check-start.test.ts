@@ -51,6 +51,29 @@ it('lists the faults of the env file, the settings and the definitions at once',
   expect(code).toBe(1);
 });
 
+it('lists all unsafe rules, together with the faults of the schema', async () => {
+  const { code, stderr } = await check({
+    'collections.ts': `import * as t from 'tideline';
+      const me = { eq: t.claim('sub') };
+      const mayEnter = { seats: { some: { user: me } }, bans: { none: { user: me } } };
+      const ofRoom = (reverse) => ({ room: t.reference('rooms', { reverse }), user: t.id() });
+      export default t.defineCollections({
+        rooms: t.collection('Room', { owners: t.mapOf(t.boolean()) }, {
+          access: { read: t.signedIn(mayEnter), remove: t.signedIn(t.path('owners', t.claim('sub')).exists()) },
+        }),
+        seats: t.collection('Seat', ofRoom('seats'), { access: { create: t.signedIn } }),
+        bans: t.collection('Ban', ofRoom('bans')),
+      }, {
+        spokes: { hall: { rooms: { read: true }, seats: { read: true } } },
+        typeDefs: 'extend type Query { ghost: Ghost }',
+      });`,
+  });
+
+  for (const text of ['.eq(true)', '{ room: { is: { _id: { exists: true } } } }', 'bans: { read: true }', 'Ghost'])
+    expect(stderr).toContain(text);
+  expect(code).toBe(1);
+});
+
 it('lists the faults that the start finds only after it has read the settings', async () => {
   const { code, stderr } = await check({
     'production.env': `LOG_LEVEL=loud\nJWT_JWKS_FILE=keys.json\nTRUSTED_DOCUMENTS=documents.json\nOFFLINE_PASS_HOURS=8

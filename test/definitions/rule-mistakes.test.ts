@@ -13,8 +13,10 @@ import {
   setOf,
   signedIn,
   string,
+  through,
 } from '../../definitions/language.ts';
-import { ruleWarnings } from '../../definitions/rule-warnings.ts';
+import { unsafeRules } from '../../definitions/unsafe-rules.ts';
+import { loadSchema } from '../../schema/load-schema.ts';
 
 const definitionsWith = (projects: object, tasks: object = {}) =>
   checkDefinitions({
@@ -25,48 +27,95 @@ const definitionsWith = (projects: object, tasks: object = {}) =>
 describe('a rule that keeps former members', () => {
   const hasKey = (map: string): object => path(map, claim('sub')).exists();
 
-  it('gets one warning for each collection, also behind a reference', () => {
+  it('gets one fault for each collection, also behind a reference', () => {
     const member = signedIn(hasKey('members'));
-    const tasks = { update: signedIn({ before: { not: { project: { is: hasKey('roles') } } }, after: true }) };
-    expect(ruleWarnings(definitionsWith({ read: member, remove: member }, tasks))).toEqual([
+    const tasks = { update: signedIn({ before: { project: { is: hasKey('roles') } }, after: true }) };
+    expect(unsafeRules(definitionsWith({ read: member, remove: member }, tasks))).toEqual([
       expect.stringMatching(/^collection "projects": .*members\.claim\('sub'\).* null or false: .*\.eq\(true\)$/),
       expect.stringMatching(/^collection "tasks": .*roles\.claim\('sub'\).* null: .*\.ne\(null\)/),
     ]);
   });
 
-  it('gets a warning in collections without a definition', () => {
+  it('gets a fault in collections without a definition', () => {
     const otherCollections = { access: { read: signedIn(hasKey('members')) } };
-    expect(ruleWarnings(checkDefinitions(defineCollections({}, { otherCollections })))).toEqual([
+    expect(unsafeRules(checkDefinitions(defineCollections({}, { otherCollections })))).toEqual([
       expect.stringMatching(/^otherCollections: /),
     ]);
   });
 
+  it('gets none if the key takes a right away', () => {
+    const read = signedIn({ not: hasKey('members') });
+    expect(unsafeRules(definitionsWith({ read }))).toEqual([]);
+  });
+
   it('gets none once it tests the value', () => {
     const read = [path('members', claim('sub')).eq(true), path('roles', claim('sub')).ne(null), path('roles').exists()];
-    expect(ruleWarnings(definitionsWith({ read: read.map((where) => signedIn(where)) }))).toEqual([]);
+    expect(unsafeRules(definitionsWith({ read: read.map((where) => signedIn(where)) }))).toEqual([]);
   });
 });
 
 describe('a rule that lets users join whatever they like', () => {
   const mine = { _id: { eq: claim('sub') } };
   const member = { tasks: { some: mine } };
-  const warningsFor = (tasks: object) => ruleWarnings(definitionsWith({ read: signedIn(member) }, tasks));
+  const faultsFor = (tasks: object) => unsafeRules(definitionsWith({ read: signedIn(member) }, tasks));
   const byMember = { project: { is: member } };
 
   it.each([
     ['create', signedIn],
+    ['create', signedIn({ projectId: { ne: 'closed' } })],
     ['create', signedIn({ or: [mine, byMember] })],
     ['update', signedIn({ before: byMember, after: mine })],
     ['update', signedIn(mine, { only: { set: ['project'] } })],
-  ])('gets a warning for %s', (action, rule) => {
-    expect(warningsFor({ [action]: rule })).toEqual([
+  ])('gets a fault for %s', (action, rule) => {
+    expect(faultsFor({ [action]: rule })).toEqual([
       expect.stringMatching(new RegExp(`^collection "tasks": .* a rule of ${action} lets users choose any project: `)),
     ]);
   });
 
   it('gets none if it tests the reference, leaves it alone, or is for a role', () => {
     const create = [signedIn({ ...mine, ...byMember }), role('support')];
-    expect(warningsFor({ create, update: signedIn(mine, { only: { remove: ['project'] } }) })).toEqual([]);
+    expect(faultsFor({ create, update: signedIn(mine, { only: { remove: ['project'] } }) })).toEqual([]);
+  });
+
+  it('gets none if the app says that anybody may join, or leaves that to a mutation', () => {
+    const create = [signedIn({ project: { is: { _id: { exists: true } } } }), through(['join'], signedIn)];
+    expect(faultsFor({ create })).toEqual([]);
+  });
+
+  const me = { eq: claim('sub') };
+  const approved = { some: { user: me, state: { eq: 'approved' } } };
+  const byStaff = { write: role('staff') };
+
+  function faultsOfSeats(test: object, fields: object, options: object) {
+    const club = reference('clubs', { reverse: 'seats' });
+    const where: object = { seats: test };
+    const clubs = collection('Club', { name: string() }, { access: { read: signedIn(where) } });
+    const seats = collection('Seat', { club, user: string(), state: string(), ...fields }, options);
+    return unsafeRules(checkDefinitions({ clubs, seats }));
+  }
+  const createdBy = (where: object | true) => ({ access: { create: signedIn(where) } });
+
+  it.each([
+    ['a request to join', approved, {}, createdBy({ state: { eq: 'pending' } })],
+    ['a request that only staff can approve', approved, { state: string(byStaff) }, createdBy(true)],
+    [
+      'a reference that only staff write',
+      approved,
+      { club: reference('clubs', { reverse: 'seats', ...byStaff }) },
+      createdBy(true),
+    ],
+    ['a collection that only own code reaches', approved, {}, { ...createdBy(true), api: false }],
+    ['a user who mutes a club', { none: { user: me } }, {}, createdBy({ user: me })],
+  ])('gets none for %s', (_, test, fields, options) => {
+    expect(faultsOfSeats(test, fields, options)).toEqual([]);
+  });
+
+  it.each([
+    ['a request that its user may approve', approved, {}, createdBy({ state: { in: ['pending', 'approved'] } })],
+    ['an approval by default', approved, { state: string({ ...byStaff, default: 'approved' }) }, createdBy(true)],
+    ['a ban of anybody from any club', { none: { user: me } }, {}, createdBy(true)],
+  ])('gets a fault for %s', (_, test, fields, options) => {
+    expect(faultsOfSeats(test, fields, options)).toEqual([expect.stringContaining('lets users choose any club')]);
   });
 });
 
@@ -106,7 +155,7 @@ describe('the start refuses', () => {
   });
 });
 
-it('warns of a rule that reads a collection which a spoke does not get', () => {
+it('refuses to start with a rule that reads a collection which a spoke does not get', async () => {
   const collections = {
     projects: collection('Project', { members: mapOf(boolean()) }),
     tasks: collection(
@@ -118,7 +167,22 @@ it('warns of a rule that reads a collection which a spoke does not get', () => {
   const read = { read: true } as const;
   const spokes = { kiosk: { tasks: read }, shop: { tasks: read, projects: read } };
 
-  expect(ruleWarnings(checkDefinitions(defineCollections(collections, { spokes })))).toEqual([
-    'spoke "kiosk": the rules of tasks read projects, whose documents it does not get: add projects to its scope',
+  await expect(
+    loadSchema(checkDefinitions(defineCollections(collections, { spokes })), () => {}),
+  ).rejects.toMatchObject({
+    code: 'DEFINITION',
+    message:
+      'spoke "kiosk": the rules of tasks read projects, whose documents it does not get: add projects: { read: true } to its scope',
+  });
+});
+
+it('needs what the rules for writes read only at a spoke that writes', () => {
+  const projects = collection('Project', { owner: string() });
+  const create = signedIn({ project: { is: { owner: { eq: claim('sub') } } } });
+  const tasks = collection('Task', { project: reference('projects') }, { access: { read: signedIn, create } });
+  const spokes = { kiosk: { tasks: { read: true } }, shop: { tasks: { write: true } } } as const;
+
+  expect(unsafeRules(checkDefinitions(defineCollections({ projects, tasks }, { spokes })))).toEqual([
+    expect.stringMatching(/^spoke "shop": /),
   ]);
 });

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { scopeOf } from '../../access/spoke-scope.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { claim, collection, defineCollections, int, reference, signedIn, string } from '../../definitions/language.ts';
-import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { siteOptions } from '../../definitions/site-options.ts';
+import { unsafeRules } from '../../definitions/unsafe-rules.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 
 const sources = {
@@ -93,11 +93,13 @@ describe('S1: the option spokes', () => {
     expect(() => scopeOf(undefined, 'shop', {})).toThrow('the definitions have no spokes');
   });
 
-  it('warns of a scope that lacks what the rules of its collections read', () => {
+  it('refuses a scope that lacks what the rules of its collections read', () => {
     const whole = { orders: { write: true }, stores: { read: true } };
 
-    expect(ruleWarnings(checked({ whole, till: { orders: { read: true } } }))).toEqual([
-      expect.stringMatching(/^spoke "till": the rules of orders read stores, .*: add stores to its scope$/),
+    expect(unsafeRules(checked({ whole, till: { orders: { read: true } } }))).toEqual([
+      expect.stringMatching(
+        /^spoke "till": the rules of orders read stores, .*: add stores: \{ read: true \} to its scope$/,
+      ),
     ]);
   });
 });

@@ -21,7 +21,7 @@ declare const app: App;
 /** Each project has one member, so a write that is sent as the other user is refused. */
 const definitions = `import { boolean, claim, collection, counter, defineCollections, mapOf, path, reference, signedIn, string } from 'tideline';
 
-const member = path('members', claim('sub')).exists();
+const member = path('members', claim('sub')).eq(true);
 const only = (filter) => ({ access: { read: signedIn(filter), create: signedIn(filter), update: signedIn(filter), remove: signedIn(filter) } });
 const inProject = { project: { is: member } };
 const fields = { project: reference('projects'), title: string(), votes: counter() };

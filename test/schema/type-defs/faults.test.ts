@@ -3,7 +3,6 @@ import { parse } from 'graphql';
 import { expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
-import { ruleWarnings } from '../../../definitions/rule-warnings.ts';
 import { loadSchema } from '../../../schema/load-schema.ts';
 import { collections } from './forum.ts';
 
@@ -16,7 +15,7 @@ async function load(options, sources = collections) {
     t.defineCollections(sources, { resolvers: { Query }, api: { generated: true }, ...options }),
   );
   await loadSchema(definitions, (warning) => warnings.push(warning));
-  return [...warnings, ...ruleWarnings(definitions)];
+  return warnings;
 }
 
 const faultOf = (options) =>

@@ -94,11 +94,11 @@ it('S1: a changed scope takes effect at a spoke that is connected', async () => 
 });
 
 it.each<[string, ScopeSource<typeof sources>]>([
-  ['becomes read-only', { orders: { read: true } }],
+  ['becomes read-only', { stores: { read: true }, orders: { read: true } }],
   ['is not shared any more', { menu: { read: true } }],
-  ['gets a narrower filter', { orders: { where: { storeId: { eq: '8' } }, write: true } }],
+  ['gets a narrower filter', { stores: { read: true }, orders: { where: { storeId: { eq: '8' } }, write: true } }],
 ])('a write that waits at a spoke is kept if its collection %s', async (_, scope) => {
-  const collections = withScope({ orders: { write: true } });
+  const collections = withScope({ stores: { read: true }, orders: { write: true } });
   const hub = await openApplication({ collections });
   await using link = await startProxy({ port: Number(new URL(hub.url).port) });
   const hubToken = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, secrets.JWT_SECRET);
