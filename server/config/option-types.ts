@@ -113,7 +113,7 @@ export interface SettingOptions {
   readonly jwtJwksUrl?: string | undefined;
   /** The `iss` that tokens must have. Default: any. */
   readonly jwtIssuer?: string | undefined;
-  /** The `aud` that tokens must have, alone or among others. Default: any. */
+  /** The `aud` that tokens must have, alone or among others. Unset, a token that has an `aud` is refused. */
   readonly jwtAudience?: string | undefined;
   /**
    * An object of claims, and the values that every token must have in them: `{"is_anonymous":false}`. Default: `{}`.

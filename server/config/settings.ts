@@ -342,8 +342,7 @@ export const commonSettings = {
   audience: {
     variable: 'JWT_AUDIENCE',
     kind: anyText,
-    defaultInWords: 'any',
-    help: 'The `aud` that tokens must have, alone or among others.',
+    help: 'The `aud` that tokens must have, alone or among others. Unset, a token that has an `aud` is refused.',
     otherNames: /^JWTAUD$/,
   },
   requiredClaims: {
