@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { anonymous } from '../access/principal.ts';
 import { ConfigurationError, StoreUnavailableError, UnauthenticatedError } from '../common/errors.ts';
-import { answerError, answerThrown } from '../common/http/answers.ts';
+import { answerError, answerJson, answerThrown } from '../common/http/answers.ts';
 import { lateImport } from '../common/late-import.ts';
 import { rateLimits } from '../common/limits/rates.ts';
 import { once } from '../common/once.ts';
@@ -15,9 +15,11 @@ import { type AccessPolicy, clientAddress, requestUrl } from './http/origin-poli
 import type { Route } from './http/routes.ts';
 import type { Credentials } from './identity/identity.ts';
 import { refusingPasses } from './identity/site-passes.ts';
+import { isLinked } from './inspection/site-links.ts';
 import type { AuditLog } from './operation/audit-log.ts';
+import { HubVerdicts } from './passes/hub-verdicts.ts';
 import { dropSecret, makeSecret, passScope } from './passes/keys.ts';
-import { relayedPassPath } from './passes/relayed.ts';
+import { passCheckPath, relayedHeaders, relayedPassPath } from './passes/relayed.ts';
 import { SpokePasses } from './passes/spoke-passes.ts';
 import type { Admission } from './sites/admission.ts';
 import type { HubSettings } from './sites/hub-settings.ts';
@@ -39,7 +41,7 @@ export function openPasses(parts: AttachmentParts): Passes {
   const { configuration, identity, store, system } = parts;
   const { offlinePassHours: hours, hub, publicUrl, identity: settings } = configuration;
   const { replica } = store;
-  if (hub && !identity.isOpen) identity.passes = new SpokePasses({ replica, settings, now: system.timers.now });
+  if (hub && !identity.isOpen) identity.passes = spokePassesOf(parts, hub);
   const failed = (err: unknown) => system.logger.warn({ err }, 'the key of offline passes could not be written');
   if (hours === undefined) return { scope: [], start: () => dropSecret(replica).catch(failed) };
   checkGivesPasses(parts);
@@ -52,6 +54,11 @@ export function openPasses(parts: AttachmentParts): Passes {
 }
 
 type Deployment = Pick<AttachmentParts, 'configuration' | 'definitions'>;
+
+function spokePassesOf({ configuration, store: { replica }, system: { timers } }: AttachmentParts, hub: HubSettings) {
+  const verdicts = new HubVerdicts({ hub, timers, isLinked: () => isLinked(replica, hub.name) });
+  return new SpokePasses({ replica, settings: configuration.identity, verdicts, now: timers.now });
+}
 
 /** @throws {ConfigurationError} OFFLINE_PASS_HOURS would have no effect */
 export function checkGivesPasses(parts: Deployment): void {
@@ -118,8 +125,15 @@ function relaying(hub: HubSettings, { identity, policy, system }: PassRouteParts
 }
 
 function hubRoutes(hours: number, parts: PassRouteParts): readonly Route[] {
-  const { identity, store, system, policy, admission, costs } = parts;
-  const options = { hours, identity, replica: store.replica, now: system.timers.now, random: system.random };
+  const { identity, definitions, store, system, policy, admission, costs } = parts;
+  const options = {
+    hours,
+    identity,
+    definitions,
+    replica: store.replica,
+    now: system.timers.now,
+    random: system.random,
+  };
   const issuer = once(async () => new (await loadPassIssuer()).PassIssuer(options));
   const issue = async (response: ServerResponse, credentials: Credentials) => {
     const sender = await identity.identifySender(credentials);
@@ -132,5 +146,13 @@ function hubRoutes(hours: number, parts: PassRouteParts): readonly Route[] {
     const { relayedCredentialsOf } = await loadPassIssuer();
     await issue(response, relayedCredentialsOf(request, requestUrl(request, policy)));
   };
-  return [routeAt(`/${passPath}`, forDevice, parts), routeAt(relayedPassPath, forSpoke, parts)];
+  const check: Answer = async ({ headers }, response) => {
+    await admission.admit(headers.authorization);
+    answerJson(response, 200, await (await issuer()).verdictOn(headers[relayedHeaders.authorization]?.toString()));
+  };
+  return [
+    routeAt(`/${passPath}`, forDevice, parts),
+    routeAt(relayedPassPath, forSpoke, parts),
+    routeAt(passCheckPath, check, parts),
+  ];
 }

@@ -158,8 +158,18 @@ export class Identity {
     if (this.isOpen || authorization === undefined || authorization === '') return anonymous;
     const known = this.#verified.get(authorization);
     if (known === undefined || this.#keys?.isOverdue || this.#isWithdrawn(known)) return this.#verify(authorization);
-    const refusal = this.refusalOf(known);
-    return refusal === undefined ? known : Promise.reject(refusal);
+    return this.#unlessRefused(known);
+  }
+
+  #unlessRefused(principal: Principal): Principal | Promise<Principal> {
+    const refusal = this.refusalOf(principal);
+    if (refusal !== undefined) return Promise.reject(refusal);
+    const confirmed = this.passes.confirm(principal)?.then(() => {
+      const ofHub = this.refusalOf(principal);
+      if (ofHub !== undefined) throw ofHub;
+      return principal;
+    });
+    return confirmed ?? principal;
   }
 
   /** The sender of a request. A token counts before a cookie. Rejects as `identify` does. */
@@ -290,8 +300,7 @@ export class Identity {
     if (token === undefined) throw withoutBearer(authorization);
     if (this.#isAdminSecret(token)) return admin;
     const principal = await (isPass(token) ? this.passes.verify(token) : this.#verifyToken(token));
-    const refusal = this.refusalOf(principal);
-    if (refusal !== undefined) throw refusal;
+    await this.#unlessRefused(principal);
     if (authorization.length <= accessLimits.verifiedTokenCharacters) this.#verified.set(authorization, principal);
     return principal;
   }
@@ -326,6 +335,7 @@ export class Identity {
     void this.#keys?.refresh();
     this.#cookieWatch?.look();
     for (const holder of this.#holders) {
+      this.passes.recheck(holder.principal);
       const refusal = this.#isWithdrawn(holder.principal) ? withdrawn() : this.refusalOf(holder.principal);
       if (refusal === undefined) continue;
       this.#release(holder);

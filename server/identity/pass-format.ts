@@ -12,6 +12,8 @@ export interface HubKeys {
   readonly privateKey: KeyObject;
   /** Encrypts the claims, as those of a cookie may be a secret from its user. */
   readonly sealingKey: Uint8Array;
+  /** Encrypts a cookie for the hub itself. */
+  readonly cookieKey: Uint8Array;
 }
 
 /** What reads a pass, and cannot make one. Both are in base64url. */
@@ -31,6 +33,8 @@ export interface Pass {
   readonly issuedAtSeconds: number;
   readonly expiresAtSeconds: number;
   readonly holder: Holder;
+  /** The encrypted cookie for which the pass was given. */
+  readonly cookie?: string | undefined;
 }
 
 interface Payload {
@@ -38,13 +42,15 @@ interface Payload {
   readonly iat: number;
   readonly exp: number;
   readonly sealed: string;
+  readonly cookie?: string | undefined;
 }
 
 export async function signPass(pass: Pass, { privateKey, sealingKey }: HubKeys): Promise<string> {
   const sealed = await new CompactEncrypt(Buffer.from(stringifyClaims(pass.holder)))
     .setProtectedHeader({ alg: 'dir', enc: 'A256GCM' })
     .encrypt(sealingKey);
-  const payload: Payload = { sub: pass.subject, iat: pass.issuedAtSeconds, exp: pass.expiresAtSeconds, sealed };
+  const { subject: sub, issuedAtSeconds: iat, expiresAtSeconds: exp, cookie } = pass;
+  const payload: Payload = { sub, iat, exp, sealed, cookie };
   return await new CompactSign(Buffer.from(JSON.stringify(payload))).setProtectedHeader(passHeader).sign(privateKey);
 }
 
@@ -52,9 +58,9 @@ export async function signPass(pass: Pass, { privateKey, sealingKey }: HubKeys):
 export async function readPass(text: string, keys: SpokeKeys): Promise<Pass> {
   const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x: keys.publicKey } });
   const { payload } = await compactVerify(text, publicKey, { algorithms: [passHeader.alg] });
-  const { sub, iat, exp, sealed }: Payload = JSON.parse(Buffer.from(payload).toString());
+  const { sub, iat, exp, sealed, cookie }: Payload = JSON.parse(Buffer.from(payload).toString());
   const { plaintext } = await compactDecrypt(sealed, Buffer.from(keys.sealingKey, 'base64url'));
   // The cast holds because the signature shows that `signPass` has written it.
   const holder = parseClaims(Buffer.from(plaintext).toString(), 'pass') as Holder;
-  return { subject: sub, issuedAtSeconds: iat, expiresAtSeconds: exp, holder };
+  return { subject: sub, issuedAtSeconds: iat, expiresAtSeconds: exp, cookie, holder };
 }

@@ -8,6 +8,13 @@ export interface SitePasses {
   readonly areAccepted: boolean;
   /** @throws {UnauthenticatedError} @throws {StoreUnavailableError} */
   verify(pass: string): Promise<Principal>;
+  /**
+   * Asks the hub about a principal from `verify`, after which `refusalOf` has its verdict. Undefined for any other
+   * principal. Rejects with a StoreUnavailableError if the hub cannot tell.
+   */
+  confirm(principal: Principal): Promise<void> | undefined;
+  /** The same in the background, for an open connection. Call it at each look. */
+  recheck(principal: Principal): void;
   /** Why a principal from `verify` is refused now. Undefined for any other principal. */
   refusalOf(principal: Principal): UnauthenticatedError | undefined;
 }
@@ -33,5 +40,7 @@ export const refusingPasses = (announcement: string | undefined): SitePasses => 
   announcement,
   areAccepted: false,
   verify: () => Promise.reject(passNotAccepted()),
+  confirm: () => undefined,
+  recheck() {},
   refusalOf: () => undefined,
 });

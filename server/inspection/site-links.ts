@@ -150,6 +150,12 @@ export function hubContactOf(replica: Replica, spoke: string, bridge: Bridge | u
   return { kind: 'behind', since: record.behindSince ?? undefined };
 }
 
+/** Whether any replica of this spoke has a connection to the hub. */
+export function isLinked(replica: Replica, spoke: string): boolean {
+  const stored = replica.status.ready ? replica.watches.reader.get(hubLinkCollection, spoke) : undefined;
+  return stored !== undefined && recordIn(stored, replica.status).replica !== null;
+}
+
 /** A connection counts only while this replica hears the one that has it. */
 export function recordIn({ state }: StoredDocument, own: ReplicaStatus): LinkRecord {
   // Only `LinkKeeper` writes these documents. One that was forgotten while it got a problem has only that.

@@ -31,7 +31,13 @@ function keysIn({ state }: StoredDocument): HubKeys {
       .update(purpose)
       .digest();
   const key = Buffer.concat([pkcs8Beginning, derived('signing')]);
-  return { privateKey: createPrivateKey({ key, format: 'der', type: 'pkcs8' }), sealingKey: derived('sealing') };
+  const privateKey = createPrivateKey({ key, format: 'der', type: 'pkcs8' });
+  return { privateKey, sealingKey: derived('sealing'), cookieKey: derived('cookie') };
+}
+
+export function spokeKeysOf({ privateKey, sealingKey }: HubKeys): SpokeKeys {
+  const { x: publicKey = '' } = createPublicKey(privateKey).export({ format: 'jwk' });
+  return { publicKey, sealingKey: Buffer.from(sealingKey).toString('base64url') };
 }
 
 function documentAt(replica: Pick<Replica, 'read'>, collection: string, documentId: string) {
@@ -75,9 +81,7 @@ export function passScope(
   sessions: string | undefined,
 ): readonly SharedCollection[] {
   const fieldsOf = (document: StoredDocument) => {
-    const { privateKey, sealingKey } = keysIn(document);
-    const { x: publicKey = '' } = createPublicKey(privateKey).export({ format: 'jwk' });
-    const terms: PassTerms = { ...settings, publicKey, sealingKey: Buffer.from(sealingKey).toString('base64url') };
+    const terms: PassTerms = { ...settings, ...spokeKeysOf(keysIn(document)) };
     return Object.entries(terms);
   };
   const terms = shadowed(termsCollection, { collection: secretCollection, basis: JSON.stringify(settings), fieldsOf });

@@ -5,14 +5,9 @@ import { answerJson } from '../../common/http/answers.ts';
 import { passLimits } from '../../common/limits/passes.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Credentials } from '../identity/identity.ts';
-import { agentFor, protocolOf } from '../sites/forward-proxy.ts';
 import type { HubSettings } from '../sites/hub-settings.ts';
+import { askHub, type HubAnswer } from './ask-hub.ts';
 import { relayedHeaders, relayedPassPath } from './relayed.ts';
-
-interface HubAnswer {
-  readonly status: number;
-  readonly body: object;
-}
 
 /** A spoke is made for working without its hub, so this is no failure that its monitoring should report. */
 const withoutHub: HubAnswer = {
@@ -43,33 +38,10 @@ export class PassRelay {
     answerJson(response, status, body);
   }
 
-  /** It follows no redirect, so the credentials go to no other address. */
-  async #ask({ authorization, cookie }: Credentials): Promise<HubAnswer> {
-    const hub = this.#hub;
-    const headers = {
-      authorization: hub.authorization,
+  #ask({ authorization, cookie }: Credentials): Promise<HubAnswer> {
+    return askHub(this.#hub, this.#timers, relayedPassPath, {
       ...(authorization && { [relayedHeaders.authorization]: authorization }),
       ...(cookie && { [relayedHeaders.cookie]: cookie.headers.cookie }),
-    };
-    const late = new AbortController();
-    using _ = this.#timers.after(passLimits.relayMilliseconds, () => late.abort());
-    const options = { method: 'POST', headers, agent: agentFor(hub), signal: late.signal };
-    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
-      protocolOf(hub.url)
-        .request(hub.url + relayedPassPath, options, resolve)
-        .on('error', reject)
-        .end();
     });
-    return { status: response.statusCode ?? 0, body: await jsonOf(response) };
   }
-}
-
-/** @throws {Error} it is the page of a proxy */
-async function jsonOf(response: http.IncomingMessage): Promise<object> {
-  let text = '';
-  for await (const piece of response.setEncoding('utf8')) {
-    text += piece;
-    if (text.length > passLimits.answerCharacters) throw new RangeError('the answer is too long');
-  }
-  return JSON.parse(text);
 }

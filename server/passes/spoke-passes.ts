@@ -1,5 +1,5 @@
 /**
- * Whether a spoke accepts a pass. It asks nobody: all that it needs is among its own documents.
+ * Whether a spoke accepts a pass. A linked spoke asks its hub, and a cut-off spoke has only its own documents.
  *
  * A pass keeps the time at which its credential was issued. So `endSessions` at this spoke also revokes a new pass that
  * the hub has issued for a revoked token.
@@ -14,6 +14,7 @@ import type { Pass } from '../identity/pass-format.ts';
 import type { IdentitySettings } from '../identity/settings.ts';
 import type { SitePasses } from '../identity/site-passes.ts';
 import { principalOf } from '../identity/tokens.ts';
+import { type HubVerdicts, type ShownPass, shownPass } from './hub-verdicts.ts';
 import { hasSession, type PassTerms, termsAt } from './keys.ts';
 
 export const loadPassFormat = lateImport(() => import('../identity/pass-format.ts'));
@@ -21,7 +22,14 @@ export const loadPassFormat = lateImport(() => import('../identity/pass-format.t
 export interface SpokePassesOptions {
   readonly replica: Pick<Replica, 'read' | 'hub' | 'status'>;
   readonly settings: IdentitySettings;
+  readonly verdicts: HubVerdicts;
   readonly now: () => number;
+}
+
+interface Verified {
+  readonly pass: Pass;
+  readonly publicKey: string;
+  readonly shown: ShownPass;
 }
 
 /** Like an expiry, as the user's next token or pass may be accepted. */
@@ -33,7 +41,7 @@ const ofOtherKey = () => refused("is not signed with the present key of this spo
 
 export class SpokePasses implements SitePasses {
   readonly #options: SpokePassesOptions;
-  readonly #verified = new WeakMap<Principal, { readonly pass: Pass; readonly publicKey: string }>();
+  readonly #verified = new WeakMap<Principal, Verified>();
 
   constructor(options: SpokePassesOptions) {
     this.#options = options;
@@ -55,8 +63,18 @@ export class SpokePasses implements SitePasses {
     const { readPass } = await loadPassFormat();
     const pass = await readPass(text, terms).catch(() => Promise.reject(ofOtherKey()));
     const principal = this.#principalOf(pass);
-    this.#verified.set(principal, { pass, publicKey: terms.publicKey });
+    this.#verified.set(principal, { pass, publicKey: terms.publicKey, shown: shownPass(text) });
     return principal;
+  }
+
+  confirm(principal: Principal): Promise<void> | undefined {
+    const verified = this.#verified.get(principal);
+    return verified && this.#options.verdicts.confirm(verified.shown);
+  }
+
+  recheck(principal: Principal): void {
+    const verified = this.#verified.get(principal);
+    if (verified !== undefined) this.#options.verdicts.recheck(verified.shown);
   }
 
   refusalOf(principal: Principal): UnauthenticatedError | undefined {
@@ -69,6 +87,8 @@ export class SpokePasses implements SitePasses {
     // The hub may have lowered the hours since.
     const endSeconds = Math.min(expiresAtSeconds, issuedAtSeconds + terms.hours * 3_600);
     if (this.#options.now() >= endSeconds * 1_000) return refused('has run out');
+    const ofHub = this.#options.verdicts.problemOf(verified.shown);
+    if (ofHub !== undefined) return refused(ofHub);
     if (holder.session === undefined || hasSession(this.#options.replica, holder.session)) return undefined;
     return refused('has ended with its session');
   }
