@@ -1,4 +1,4 @@
-/** Takes the steps of a server's start that need no store and no network, and goes on after each fault. */
+/** Takes the steps of a server's start that need no store, and goes on after each fault. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { GraphQLSchema } from 'graphql';
@@ -18,6 +18,7 @@ import { readTrustedDocuments } from '../../server/config/trusted-documents.ts';
 import { openCertificate } from '../../server/http/certificate.ts';
 import { openKeys } from '../../server/identity/keys.ts';
 import type { IdentitySettings } from '../../server/identity/settings.ts';
+import { checkDurability } from '../../server/inspection/durability-check.ts';
 import { checkGivesPasses } from '../../server/passes.ts';
 import { loadServerFile } from '../../server/process/app.ts';
 import { readEndpoints } from '../../server/sinks/sinks.ts';
@@ -51,6 +52,7 @@ export async function startFaults(environment: Environment, folder: string, warn
   steps.faults.push(...faults);
   const { identity } = configuration;
   await checkKeyFiles(steps, configuration);
+  await steps.take(() => checkDurability(configuration, warn));
   const definitionsFile = definitionsFileIn(environment, folder);
   const definitions = await steps.take(() => loadDefinitions(definitionsFile, file?.importFile));
   if (definitions === undefined) return { faults: steps.faults, app: undefined, identity };
