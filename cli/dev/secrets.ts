@@ -1,9 +1,10 @@
 /** Makes the secrets that an app needs in development, and stores them so that sessions survive a restart. */
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { makePrivate, privateFile } from '../../common/files/private.ts';
 import { envFilesIn, findServerFile, localEnvFile } from '../../server/config/app-files.ts';
 import { withEnvFiles } from '../../server/config/env-files.ts';
+import { decodeEnvFile } from '../../server/config/env-lines.ts';
 import type { Environment } from '../../server/config/kinds.ts';
 import { newSecret } from '../production/secret.ts';
 import { textOf } from './imported-files.ts';
@@ -25,11 +26,17 @@ export function withSecret(environment: Environment, name: string, mark = ''): E
   const stored = withEnvFiles(process.env, process.cwd())[name];
   if (stored) return { ...environment, [name]: stored };
   const secret = newSecret();
+  convertToUtf8(path);
   const endsWithinLine = /[^\n]$/.test(textOf(path));
   makePrivate(path);
   appendFileSync(path, `${endsWithinLine ? '\n' : ''}${mark}${name}=${secret}\n`, privateFile);
   say(`${localEnvFile} has a new ${name} for development: keep that file out of version control`);
   return { ...environment, [name]: secret };
+}
+
+/** A line in UTF-8 would be unreadable at the end of a file in UTF-16, whose bytes include zeros. */
+function convertToUtf8(path: string): void {
+  if (textOf(path).includes('\0')) writeFileSync(path, decodeEnvFile(readFileSync(path)));
 }
 
 /** Without tideline.config.ts, the folder may be another program's, whose version control would take the file. */

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseEnv } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { withEnvFiles } from '../../server/config/env-files.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { bearer } from '../server/identity/tokens.ts';
 import { type Child, startChild } from '../servers/child.ts';
@@ -272,7 +273,9 @@ describe('env files', { timeout: 120_000 }, () => {
   });
 });
 
-it("--schema-file leaves the file of the app's own typeDefs unchanged", { timeout: 120_000 }, async () => {
+it("--schema-file leaves the file of the app's own typeDefs unchanged, and a save of it restarts", {
+  timeout: 120_000,
+}, async () => {
   await using folder = await temporaryFolder();
   const sdl = '# A comment of the app\nextend type Query { hi: String }\n';
   const ownSchema = "typeDefs: readFileSync('schema.graphql', 'utf8'), resolvers: { Query: { hi: () => 'hi' } }";
@@ -287,6 +290,20 @@ it("--schema-file leaves the file of the app's own typeDefs unchanged", { timeou
   await dev.said('schema.graphql holds your typeDefs');
 
   expect(await readFile(join(folder.path, 'schema.graphql'), 'utf8')).toBe(sdl);
+  await writeFiles(folder.path, { 'schema.graphql': sdl.replace('hi: String', 'hi: String!') });
+  await dev.said('the server restarted');
+});
+
+it('a new secret can be read from a file that was in UTF-16', async () => {
+  await using folder = await temporaryFolder();
+  await writeFiles(folder.path, { 'tideline.config.ts': config() });
+  await writeFile(join(folder.path, '.env.local'), '\uFEFFSHOP=Café\r\n', 'utf16le');
+  const secrets = JSON.stringify(pathToFileURL(join(root, 'cli/dev/secrets.ts')));
+  const args = ['--input-type=module', '--eval', `(await import(${secrets})).withSecret({}, 'OWN_SECRET')`];
+
+  execFileSync(process.execPath, args, { cwd: folder.path, env: {} });
+
+  expect(withEnvFiles({}, folder.path)).toEqual({ SHOP: 'Café', OWN_SECRET: expect.stringMatching(/^\w{64}$/) });
 });
 
 it('a stored secret is not replaced because an earlier reading of the env files has missed it', async () => {
