@@ -22,6 +22,7 @@ import { BlockedError } from '../connection/request-error.ts';
 import { expectAnswer } from '../connection/retry-after.ts';
 import { throwIfAborted } from '../connection/signals.ts';
 import { statusOf } from '../connection/status.ts';
+import { LeaveGuard } from '../storage/leave-guard.ts';
 import { liveDocument, wholeDocument } from './live-document.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
@@ -148,7 +149,11 @@ export function writeOptions<Data, Variables extends object>(
     async mutationFn(variables, { client }) {
       const connection = connectionOf(client);
       const sent = idOf(connection, document) ?? print(document);
-      const { data, token } = await connection.request<Data>(sent, variables, { waiting: waitingWrite });
+      // Only this page has the mutation until the server answers.
+      const leaving = new LeaveGuard();
+      leaving.set(true);
+      const request = connection.request<Data>(sent, variables, { waiting: waitingWrite });
+      const { data, token } = await request.finally(() => leaving.set(false));
       if (token !== undefined) await connection.shown(token);
       return data;
     },

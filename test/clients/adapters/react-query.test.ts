@@ -193,6 +193,24 @@ describe('in a browser', () => {
     client.clear();
   });
 
+  it('has the browser ask before it leaves a page whose mutation waits', async () => {
+    const page = new EventTarget();
+    vi.stubGlobal('addEventListener', page.addEventListener.bind(page));
+    vi.stubGlobal('removeEventListener', page.removeEventListener.bind(page));
+    const asks = () => !page.dispatchEvent(new Event('beforeunload', { cancelable: true }));
+    const client = openClient();
+    line.cut();
+
+    const mutation = new MutationObserver(client, writeOptions(add)).mutate({ c: 'waiting', d: { n: 1 } });
+    await world.pass(1_000);
+    const askedMeanwhile = asks();
+    line.heal();
+    await mutation;
+
+    expect([askedMeanwhile, asks()]).toEqual([true, false]);
+    client.clear();
+  });
+
   it('reports in `error` what the server refuses', async () => {
     const client = openClient();
     const wrong: TypedDocument<object, object> = parse('subscription { documents(collection: "") { nodes { _id } } }');
