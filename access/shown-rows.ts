@@ -48,7 +48,8 @@ export interface ShownRows {
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void;
 }
 
-export const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
+export const goneMeanwhile =
+  'it was removed, its creation was refused, or you may not see it, so this mutation was not saved';
 
 function refuse({ collection, id }: DocumentKey): never {
   throw new DocumentNotFoundError(collection, id, goneMeanwhile);

@@ -160,6 +160,10 @@ export interface Trial {
   readonly effects?: ShownEffects | undefined;
   /** The documents that it creates under a chosen id or with a reserved number, each as its collection and id. */
   readonly creates?: readonly string[] | undefined;
+  /** All documents that it creates for certain. */
+  readonly introduces?: readonly string[] | undefined;
+  /** The shown documents that it upserts, and that must still exist. */
+  readonly edits?: readonly string[] | undefined;
 }
 
 /** Runs steps to their end, now or later. */

@@ -83,7 +83,8 @@ export class MutationRun implements SharedTransaction {
     const secret = this.#secretBeyondRows();
     if (secret) return { kind: 'direct', result: notSynced(needsServer(`a mutation with the secret ${secret.name}`)) };
     const creates = this.#writer.created.map(keyOf);
-    const { rows } = this.#writer.shownRows;
+    const introduces = this.#writer.introduced.map(keyOf);
+    const { rows, edited } = this.#writer.shownRows;
     // The user has seen no effect of a mutation that fails on the device.
     const effects = outcome.result.errors ? undefined : this.#effects.list(this.#writer.writes);
     return {
@@ -93,6 +94,8 @@ export class MutationRun implements SharedTransaction {
       ...this.#numbers.report(outcome),
       ...(this.#matched.size > 0 && { matched: Object.fromEntries(this.#matched) }),
       ...(creates.length > 0 && { creates }),
+      ...(introduces.length > 0 && { introduces }),
+      ...(edited.size > 0 && { edits: [...edited] }),
       ...(this.#isOpenEnded(outcome) && { isOpenEnded: true }),
     };
   }

@@ -7,6 +7,8 @@ import type { NamedRows } from '../../resolvers/device-operation.ts';
 import { keyOf } from './footprint.ts';
 
 export class ShownRowNotes implements ShownRows {
+  /** The shown rows whose upserts are edits, which the server refuses if it lacks the document. */
+  readonly edited = new Set<string>();
   readonly #shows: (row: DocumentKey) => boolean;
   readonly #shown = new Set<string>();
   readonly #absent = new Set<string>();
@@ -25,6 +27,7 @@ export class ShownRowNotes implements ShownRows {
     const isEdit = device.showed(row) && ifRemoved?.upsert !== 'create';
     if (isEdit && !this.#shows(row)) throw new DocumentNotFoundError(row.collection, row.id);
     this.#note(row);
+    if (this.#shown.has(keyOf(row)) && ifRemoved?.upsert !== 'create') this.edited.add(keyOf(row));
   }
 
   checkRemoval(row: DocumentKey): void {

@@ -40,6 +40,8 @@ export class LocalWriter extends LocalReader implements SharedWriter {
    * build on them, and are refused if this one is.
    */
   readonly created: IdRead[] = [];
+  /** All documents that it creates for certain, also by an upsert or under a generated id. */
+  readonly introduced: IdRead[] = [];
   readonly shownRows = new ShownRowNotes(({ collection, id }) => Boolean(this.slot(collection, id)));
   /** Whether it has come to a removal in a collection that has dependents. */
   mayCascade = false;
@@ -97,6 +99,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
     if (completion?.isCreation && this.#free.in(collection).get(id) !== 'generated')
       this.created.push({ collection, id });
     this.#set(this.#upserted.in(collection), id, true);
+    const isGuessed = this.#free.in(collection).get(id) === 'guessed';
     try {
       return this.#write({ collection, id }, completion, (draft, before) => {
         const discarded = completion?.discarded ?? [];
@@ -104,13 +107,14 @@ export class LocalWriter extends LocalReader implements SharedWriter {
         const completed = completion?.values.fields(fields, effect, before) ?? fields;
         for (const path of discarded) draft.update({ kind: 'remove', path }, isCounter);
         draft.upsert(completed, strategy, isCounter, undefined, defaults);
+        if (before === undefined && !isGuessed) this.introduced.push({ collection, id });
         // Later mutations may find the row by its number, which names another document if this creation is refused.
         if (before === undefined && this.#numbers.give({ collection, id }, draft))
           this.created.push({ collection, id });
       });
     } catch (error) {
       // The document may exist, and have what the write lacks.
-      if (this.#free.in(collection).get(id) === 'guessed' && !completion?.isCreation) this.cover(collection, hasId(id));
+      if (isGuessed && !completion?.isCreation) this.cover(collection, hasId(id));
       throw error;
     }
   }

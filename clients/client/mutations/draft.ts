@@ -99,7 +99,7 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
     claims,
     ...keysOf(call),
     ...(formerUser && { formerUser }),
-    ...queue.creations.useOf(call.key, trial.creates, () => shown.engine?.namedBy(operation) ?? []),
+    ...queue.creations.useOf(call.key, trial, () => shown.engine?.namedBy(operation) ?? []),
   };
 }
 

@@ -49,6 +49,21 @@ it('V27: an upsert creates a row that the device did not show, or had removed it
   expect(await clinic.stored('posts', 'w-nia')).toMatchObject({ role: 'doctor' });
 });
 
+it.each([
+  'upsertChart(chart: { _id: "new", ward: "far" }) { chart { _id } }',
+  'createChart(chart: { ward: "far" }) { chart { _id } }',
+])('an upsert of the row of a refused %s is told of that refusal', async (creation) => {
+  await using clinic = await openClinic();
+  const { data } = await clinic.device.execute<{ made: { chart: { _id: string } } }>(`mutation { made: ${creation} }`);
+  const id = String(data?.made.chart._id);
+  await write(clinic.device, `upsertChart(chart: { _id: "${id}", title: "edited" })`);
+  await clinic.device.restart();
+
+  expect(await clinic.reconnect()).toEqual([expect.any(String), 'PRECONDITION_FAILED']);
+  const [, edit] = clinic.device.client.status.get().refused;
+  expect(edit?.error.message).toContain(`(charts ${id}) of a refused or cancelled creation`);
+});
+
 it('V27: a hidden document gets the refusal of a missing one, and a malformed list is bad input', async () => {
   await using clinic = await openClinic();
   const upsert = (id: string, rows: object) => clinic.queueAsReleased(`upsertWard(ward: { _id: "${id}" })`, { rows })();
