@@ -138,8 +138,12 @@ export class GuardedWriter extends GuardedReader {
     if (this.holdings === undefined) return;
     this.holdings.checkWrite(row.collection);
     if (this.#writer.isRemoved(row.collection, row.id) || this.has(row.collection, row.id)) return;
-    const wasRemovedHere = this.#writer.sight?.removedDocument(row) !== undefined && this.isKnownAsRemoved(row);
-    if (!wasRemovedHere) this.holdings.checkUnknown(row);
+    if (!this.wasRemoved(row)) this.holdings.checkUnknown(row);
+  }
+
+  /** Whether this site has had the document, and the principal may know that it is removed. */
+  wasRemoved(row: DocumentKey): boolean {
+    return this.#writer.sight?.removedDocument(row) !== undefined && this.isKnownAsRemoved(row);
   }
 
   /** @see ShownRowChecks.isKnownAsRemoved */

@@ -2,14 +2,16 @@
 import { DocumentNotFoundError, ResultNotKeptError } from '../common/errors.ts';
 import type { RecordedResult } from '../replica/crdt/delta.ts';
 import type { Replay } from '../replica/replica.ts';
+import { withoutSkipMark } from '../replica/skip-mark.ts';
 import type { RequestResult, Transaction } from '../replica/transaction.ts';
 import { RecordedTransaction } from '../replica/transactions/recorded-transaction.ts';
 import type { GuardedReader } from './guarded-reader.ts';
 
 /** Its requests return the documents that they returned then, as far as the principal sees them now. */
 export function replayedTransaction({ view, results }: Replay, reader: GuardedReader): Transaction {
+  const kept = withoutSkipMark(results);
   let returned = 0;
-  const nextResult = () => shownNow(results?.[returned++], reader);
+  const nextResult = () => shownNow(kept[returned++], reader);
   return new RecordedTransaction(view, nextResult, () => view.close());
 }
 

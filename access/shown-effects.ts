@@ -34,6 +34,7 @@ export interface RowEffect {
 export interface FieldEffects {
   /** Whether the device ran other code than the server does. */
   readonly isGuess: boolean;
+  /** Empty if the device could not tell the effect. */
   readonly rows: readonly RowEffect[];
 }
 

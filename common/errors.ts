@@ -347,13 +347,15 @@ export class OperationTooCostlyError extends TidelineError {
 export class IdempotencyMismatchError extends TidelineError {
   readonly code = 'IDEMPOTENCY_MISMATCH';
   readonly #token: string;
-  /** @param token of a version that has the other request */
-  constructor(token: string) {
+  readonly #isSkipped: boolean;
+  /** @param token of a version that has the other request @param isSkipped whether its resolver has skipped that */
+  constructor(token: string, isSkipped = false) {
     super('another request was sent with this Idempotency-Key: nothing was written; make a new key for each request');
     this.#token = token;
+    this.#isSkipped = isSkipped;
   }
   override get details() {
-    return { token: this.#token };
+    return { token: this.#token, ...(this.#isSkipped && { skipped: true }) };
   }
 }
 

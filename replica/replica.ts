@@ -1,7 +1,7 @@
 /** The interface of a replica of the document store, for the folders above. */
 
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
-import type { RecordedResult } from './crdt/delta.ts';
+import type { Idempotency, RecordedResult } from './crdt/delta.ts';
 import type { Write } from './crdt/written-paths.ts';
 import type { Steps, Turns } from './environment/turns.ts';
 import type { ObservedWrite, StagingObserver } from './environment/write-observer.ts';
@@ -118,8 +118,8 @@ export interface Committed {
   readonly again: Transaction | undefined;
   /** The transaction's name, `origin:number`; undefined if nothing was written. */
   readonly write: string | undefined;
-  /** The transaction that counts, for `eventIdOf`. */
-  readonly made?: Omit<ObservedWrite, 'time'> | undefined;
+  /** The transaction that counts, for `eventIdOf` and `isSkipped`. */
+  readonly made?: (Omit<ObservedWrite, 'time'> & { readonly idempotency?: Idempotency | undefined }) | undefined;
   /** Set if another transaction with the same idempotency key counts instead: `write` is its name. */
   readonly replay: Replay | undefined;
 }
@@ -148,6 +148,8 @@ export interface ShownKeys {
   flushed(): Promise<void> | undefined;
   /** Undefined if no such transaction has the key. */
   fingerprintOf(key: string): string | undefined;
+  /** Whether the key's transaction has the mark of a skip, so that no listener is told of it. */
+  isSkipped(key: string): boolean;
   /** Whether the replica still knows every idempotency key that was used after this stamp was taken. */
   reachBackTo(stamp: number): boolean;
   /** @param client see `EarlierWrite.client` */

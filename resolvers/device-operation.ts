@@ -15,9 +15,10 @@ export interface NamedRows {
 
 /** V140. Learns what the app's own code does with its tools. `isUnlimited` says whether no rule limits that call. */
 export interface ToolObserver {
-  got?(row: DocumentKey, isUnlimited: boolean): void;
+  got?(row: DocumentKey, isUnlimited: boolean, isFound: boolean): void;
   searched?(collection: string, isUnlimited: boolean): void;
   wrote(row: DocumentKey, isUnlimited: boolean): void;
+  removedNothing?(isUnlimited: boolean): void;
 }
 
 export interface DeviceOperationOptions {

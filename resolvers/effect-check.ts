@@ -1,20 +1,26 @@
 /**
- * Refuses a queued custom mutation whose run at the server lacks an effect that its device showed (V140).
+ * Finds a queued custom mutation whose run at the server lacks the effect that its user expects (V140).
  *
- * A shared resolver may skip a visible row only if the user's change is not lost: the row already has the values, the
- * resolver has chosen or created another row of the collection in its place, or it has handled the case itself. That is
- * assumed if it has written an unlisted row, or if the app is still waiting for its result.
+ * A shared resolver may pass over a visible row only if the user's change is not lost: the row already has the values,
+ * or the resolver has chosen or created another row of the collection in its place. Otherwise the mutation is refused,
+ * unless the resolver has handled the case itself: it has written an unlisted row, or the app waits for its result.
+ * Then the mutation is committed, and marked as skipped. So is one whose effect the device could not tell, if the
+ * resolver's run shows that it has had none.
  *
  * A client can claim any effect. So no outcome depends on a document that the user may not see, or on what the app's
  * code does to such a document as the admin.
  */
+import { type GraphQLOutputType, getNullableType, isCompositeType } from 'graphql';
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { hasValues, type RowEffect, type ShownEffects } from '../access/shown-effects.ts';
 import { goneMeanwhile } from '../access/shown-rows.ts';
 import { DocumentNotFoundError, PreconditionFailedError } from '../common/errors.ts';
 import { each, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
+import { skipMark } from '../replica/skip-mark.ts';
 import type { DeviceOperation, ToolObserver } from './device-operation.ts';
+import { reportedOutcomeOf } from './reported-outcome.ts';
+import { ResolverRun } from './resolver-run.ts';
 import type { SharedReader } from './shared-context.ts';
 
 /** Rows that are checked in one step: about a millisecond. */
@@ -69,6 +75,8 @@ export interface Caller {
   readonly isUnlimited: boolean;
   /** Whether the app still waits for the server's result, and so learns what the resolver has decided. */
   readonly isWaiting: boolean;
+  /** Whether the client keeps a mutation until it has its answer or a sync reports it, and so can learn of a skip. */
+  readonly listsSkips: boolean;
 }
 
 /** Serves one operation. */
@@ -85,6 +93,9 @@ export class EffectCheck implements ToolObserver {
   };
   /** By the present run, with the user's rights. */
   #written = new RowSet();
+  /** By response key, the latest run of each resolver. */
+  readonly #runs = new Map<string, ResolverRun>();
+  #running: ResolverRun | undefined;
 
   constructor(effects: ShownEffects, caller: Caller) {
     this.#effects = effects;
@@ -111,23 +122,49 @@ export class EffectCheck implements ToolObserver {
     if (this.#resolvers.has(responseKey)) this.#resolvers.set(responseKey, 'shared');
   }
 
-  got(row: DocumentKey, isUnlimited: boolean): void {
+  /** Whether any resolver has written, or has used the rights of the admin. */
+  get hasActed(): boolean {
+    return this.#runs.values().some(({ hasWritten, hasUsedAdmin }) => hasWritten || hasUsedAdmin);
+  }
+
+  /** A run of a resolver begins. @returns a function that takes its value, and ends it */
+  follow(responseKey: string, type: GraphQLOutputType): <Value>(value: Value) => Value {
+    const run = new ResolverRun();
+    this.#runs.set(responseKey, run);
+    this.#running = run;
+    return (value) => {
+      run.outcome = reportedOutcomeOf(value, isCompositeType(getNullableType(type)));
+      this.#running = undefined;
+      return value;
+    };
+  }
+
+  got(row: DocumentKey, isUnlimited: boolean, isFound: boolean): void {
     this.#lookupsOf(isUnlimited).byId.add(row);
+    const run = this.#runWith(isUnlimited);
+    if (run) run.hasAskedForId = true;
+    if (!isFound) run?.missed.push(row);
   }
 
   searched(collection: string, isUnlimited: boolean): void {
     this.#lookupsOf(isUnlimited).searched.add(collection);
+    this.#runWith(isUnlimited);
   }
 
   wrote(row: DocumentKey, isUnlimited: boolean): void {
     if (isUnlimited === this.#caller.isUnlimited) this.#written.add(row);
+    this.#noteWrite(isUnlimited);
+  }
+
+  removedNothing(isUnlimited: boolean): void {
+    this.#noteWrite(isUnlimited);
   }
 
   /**
    * The last request of each run of the transaction.
-   * @throws {DocumentNotFoundError} @throws {PreconditionFailedError}
+   * @returns the mark of a skip, or nothing @throws {DocumentNotFoundError} @throws {PreconditionFailedError}
    */
-  *check(writer: GuardedWriter): Steps<readonly []> {
+  *check(writer: GuardedWriter): Steps<readonly string[]> {
     const run = new RunCheck(writer, this.#observed, this.#written, this.#caller);
     this.#written = new RowSet();
     for (const [responseKey, { isGuess, rows }] of Object.entries(this.#effects)) {
@@ -139,7 +176,28 @@ export class EffectCheck implements ToolObserver {
         yield* each(rowsOf(effect), checkRow, checkedAtOnce);
       }
     }
-    return [];
+    return this.#caller.listsSkips && (run.hasSkipped || this.#hasSkippedUnseen(writer)) ? skipMark : [];
+  }
+
+  /** Judges the fields whose effects the device has only guessed, or could not show. */
+  #hasSkippedUnseen(writer: GuardedWriter): boolean {
+    return Object.entries(this.#effects).some(([responseKey, { isGuess, rows }]) => {
+      const resolver = this.#resolvers.get(responseKey);
+      const isShared = resolver === 'shared';
+      if (resolver === undefined || (isShared && !isGuess && rows.length > 0)) return false;
+      return this.#runs.get(responseKey)?.hasSkipped(writer, isShared);
+    });
+  }
+
+  #noteWrite(isUnlimited: boolean): void {
+    const run = this.#runWith(isUnlimited);
+    if (run) run.hasWritten = true;
+  }
+
+  /** The present run, which learns with whose rights it has used a tool. */
+  #runWith(isUnlimited: boolean): ResolverRun | undefined {
+    if (this.#running && isUnlimited !== this.#caller.isUnlimited) this.#running.hasUsedAdmin = true;
+    return this.#running;
   }
 
   #lookupsOf(isUnlimited: boolean): Lookups {
@@ -153,6 +211,8 @@ export const effectCheckOf = (device: DeviceOperation | undefined): EffectCheck 
 
 /** Judges one run, after its last write. */
 class RunCheck {
+  /** Whether a shown effect has given way to the resolver's own outcome. */
+  hasSkipped = false;
   readonly #writer: GuardedWriter;
   readonly #observed: Observations;
   readonly #written: RowSet;
@@ -180,8 +240,7 @@ class RunCheck {
     const document = this.#writer.get(collection, id);
     if (document && effect.values && hasValues(document, effect.values)) return;
     if (effect.kind === 'creation') {
-      if (this.#hasOwnOutcome && !this.#missesRow()) return;
-      if (document || !this.#takeSubstitute(collection)) throw new PreconditionFailedError(collection, id, notCreated);
+      if (document || !this.#takeSubstitute(collection)) this.#skipCreation(row);
       return;
     }
     const isGotById = this.#observed.asUser.byId.has(row);
@@ -192,7 +251,14 @@ class RunCheck {
     // As in a write by filter, a search is the user's own condition.
     // But if the search has led to no write at all, the user's action is lost.
     const isUnmatched = !isGotById && this.#hasWrittenIn(collection);
-    if (!isUnmatched && !this.#hasOwnOutcome) throw new PreconditionFailedError(collection, id, notApplied);
+    if (isUnmatched) return;
+    if (!this.#hasOwnOutcome) throw new PreconditionFailedError(collection, id, notApplied);
+    this.hasSkipped = true;
+  }
+
+  #skipCreation({ collection, id }: DocumentKey): void {
+    if (!this.#hasOwnOutcome || this.#missesRow()) throw new PreconditionFailedError(collection, id, notCreated);
+    this.hasSkipped = true;
   }
 
   /** Whether the resolver has looked for a row that is gone or hidden, which may be why it has created nothing. */

@@ -13,8 +13,11 @@ const entering: Wrapper = {
     const responseKey = responsePathAsArray(info.path).join('.');
     context.device?.enter(responseKey);
     const effects = effectCheckOf(context.device);
-    if (effects && !maySkip(info)) effects.enter(responseKey);
-    return resolve(source, args, context, info);
+    if (effects === undefined) return resolve(source, args, context, info);
+    if (!maySkip(info)) effects.enter(responseKey);
+    const end = effects.follow(responseKey, info.returnType);
+    const value = resolve(source, args, context, info);
+    return value instanceof Promise ? value.then(end) : end(value);
   },
   // graphql-js executes the mutations of devices.
   isPlanned: () => false,

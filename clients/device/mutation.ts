@@ -1,5 +1,6 @@
 /** One run of a mutation, as a trial or as a replay. */
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
+import type { FieldEffects } from '../../access/shown-effects.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkDocumentCount, type FilterOfMany, type RequestOfMany } from '../../replica/transaction.ts';
@@ -86,7 +87,8 @@ export class MutationRun implements SharedTransaction {
     const introduces = this.#writer.introduced.map(keyOf);
     const { rows, edited } = this.#writer.shownRows;
     // The user has seen no effect of a mutation that fails on the device.
-    const effects = outcome.result.errors ? undefined : this.#effects.list(this.#writer.writes);
+    const shown = outcome.result.errors ? new ByDocument<Slot>() : this.#writer.writes;
+    const effects = this.#effects.list(shown, this.#uncertainFields(outcome));
     return {
       ...outcome,
       ...(rows && { rows }),
@@ -169,6 +171,13 @@ export class MutationRun implements SharedTransaction {
       isWritten ||= [...namedValuesIn(row?.fields)].some((written) => written.value === value);
     });
     return isWritten;
+  }
+
+  /** The custom fields that may have other effects at the server than here. Only it can tell whether they had any. */
+  #uncertainFields({ kind }: Trial): readonly (readonly [string, FieldEffects])[] {
+    const custom = this.#steps.filter(({ work, isNamespace }) => work.kind === 'custom' && !isNamespace);
+    const uncertain = kind === 'uncovered' ? custom : custom.filter(isGuess);
+    return uncertain.map((step) => [step.path.join('.'), { isGuess: isGuess(step), rows: [] }]);
   }
 
   #isOpenEnded({ kind }: Trial): boolean {

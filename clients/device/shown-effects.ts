@@ -48,10 +48,13 @@ export class EffectNotes implements ToolObserver {
     this.#running?.rows.set(keyOf(row), row);
   }
 
-  /** A list that would exceed its limits has only the first rows. @param writes those of the whole operation */
-  list(writes: ByDocument<Slot>): ShownEffects | undefined {
+  /**
+   * A list that would exceed its limits has only the first rows.
+   * @param writes those of the whole operation @param uncertain fields that are listed even without any rows
+   */
+  list(writes: ByDocument<Slot>, uncertain: readonly (readonly [string, FieldEffects])[]): ShownEffects | undefined {
     const room = new Room();
-    const fields: [string, FieldEffects][] = [];
+    const fields = [...uncertain];
     for (const [responseKey, { isGuess, rows }] of this.#byResponseKey) {
       const groups = this.#grouped(rows.values(), writes, isGuess, room);
       if (groups.length > 0) fields.push([responseKey, { isGuess, rows: groups }]);

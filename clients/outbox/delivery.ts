@@ -267,7 +267,10 @@ export function bodyOf(request: WriteRequest, clock: SiteClock, writer: object, 
   const { body, causality: made } = request;
   const causality = made && { ...basisOf(made, clock), ...unsyncedBasisOf(made), ...writer };
   if (!isOperation(request)) return { ...body, causality };
-  return { ...body, extensions: { ...Reflect.get(body, 'extensions'), causality, ...extensions } };
+  const stored = Reflect.get(body, 'extensions');
+  // This is said at the sending, because a tab of an earlier release may send the same record.
+  const skips = stored?.device?.effects && { causality: { ...causality, listsSkips: true } };
+  return { ...body, extensions: { ...stored, causality, ...skips, ...extensions } };
 }
 
 /** The two tokens are usually equal, and a long outbox would repeat the second in each mutation. */

@@ -23,7 +23,13 @@ import {
 import { type Deferral, isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 
 export type Verdict =
-  | { readonly kind: 'accepted'; readonly token: string | undefined; readonly answer?: unknown }
+  /** `isSkipped` stands in for the mark in the answer, if only a fence has found the commit. */
+  | {
+      readonly kind: 'accepted';
+      readonly token: string | undefined;
+      readonly answer?: unknown;
+      readonly isSkipped?: boolean;
+    }
   | { readonly kind: 'deferred'; readonly deferral: Deferral; readonly error: RequestError | undefined }
   | { readonly kind: 'refused'; readonly error: RequestError };
 
@@ -71,15 +77,29 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
   // The source of a placeholder knows whether further edits wait, and keeps refusals itself.
   if (write.request === undefined && verdict.kind !== 'deferred')
     return { ...write, state: 'queued', deferral: undefined, errors: undefined };
-  if (verdict.kind === 'accepted') {
-    const acceptedAt = verdict.token ?? write.acceptedAt;
-    return isOperation(write.request) ? { ...write, state: 'accepted', acceptedAt, errors: undefined } : undefined;
-  }
+  if (verdict.kind === 'accepted') return isOperation(write.request) ? committed(write, verdict) : undefined;
   if (isJudged(write)) return write;
   const deferral = verdict.kind === 'deferred' ? verdict.deferral : undefined;
   const kept = verdict.kind === 'refused' ? withoutErasedRows(write, verdict.error) : write;
   return { ...kept, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
 }
+
+const skipProblem =
+  'the resolver has not done what this mutation asked for, although its other writes are saved: see the result';
+
+/** V140. A skipped operation is committed, but is listed like a refused one, so that its user keeps the input. */
+function committed(write: OutboxWrite, verdict: Verdict & { kind: 'accepted' }): OutboxWrite {
+  const { token, answer } = verdict;
+  const { data, extensions } = Object(answer);
+  if (!verdict.isSkipped && !extensions?.skipped)
+    return { ...write, state: 'accepted', acceptedAt: token ?? write.acceptedAt, errors: undefined };
+  const skip = { code: 'SKIPPED', retry: 'never', ...(data && { result: { data } }) };
+  const errors = [{ message: skipProblem, extensions: skip }];
+  return { ...write, state: 'refused', acceptedAt: undefined, lease: undefined, errors };
+}
+
+export const isSkipped = (write: OutboxWrite | undefined): boolean =>
+  write?.errors?.[0]?.extensions?.code === 'SKIPPED';
 
 export const cancellationErrors = finalErrors('CANCELLED', 'the app has cancelled this mutation');
 
@@ -104,6 +124,7 @@ export function cancelled(write: OutboxWrite): OutboxWrite {
 export const verdictOnTakenKey = (error: RequestError): Verdict => ({
   kind: 'accepted',
   token: tokenOfError(error),
+  ...(error.errors[0]?.extensions?.skipped === true && { isSkipped: true }),
 });
 
 /** @param refusal of the fence of a cancelled operation. If it leaves the outcome open, the operation goes on. */
@@ -166,7 +187,7 @@ export function verdictOnRefusal(
 export const mayHaveCounted = (verdict: Verdict): boolean =>
   verdict.kind === 'deferred'
     ? verdict.deferral === 'unavailable' || verdict.deferral === 'unanswered'
-    : verdict.kind === 'accepted' || verdict.error.code === 'IDEMPOTENCY_EXPIRED';
+    : verdict.kind === 'accepted' || ['IDEMPOTENCY_EXPIRED', 'SKIPPED'].includes(verdict.error.code);
 
 /**
  * Whether to report an operation as refused because the server keeps failing on it, or does not trust its document. It

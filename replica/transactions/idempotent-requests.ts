@@ -3,6 +3,7 @@
  * others are answered with its recorded ids and the present contents of those documents. A replica runs one request
  * with a key at a time.
  */
+
 import {
   IdempotencyExpiredError,
   IdempotencyMismatchError,
@@ -16,6 +17,7 @@ import { millisecondsOf } from '../crdt/clock.ts';
 import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import type { IdempotencyKey } from '../replica.ts';
 import { horizonId, horizonIn, hubRequestsCollection, recordedRequest } from '../sites/requests/request-records.ts';
+import { isSkipped } from '../skip-mark.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -121,7 +123,8 @@ export class IdempotentRequests implements StateWatcher {
   }
 
   #checked(counted: KeyedTransaction, { fingerprint }: IdempotencyKey): KeyedTransaction {
-    if (counted.fingerprint !== fingerprint) throw new IdempotencyMismatchError(this.#options.state.token);
+    if (counted.fingerprint !== fingerprint)
+      throw new IdempotencyMismatchError(this.#options.state.token, isSkipped(counted));
     return counted;
   }
 

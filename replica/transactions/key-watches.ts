@@ -5,6 +5,7 @@
 import type { Delta } from '../crdt/delta.ts';
 import type { KeyListener, ShownKeys } from '../replica.ts';
 import { hubRequestIn, hubRequestsCollection } from '../sites/requests/request-records.ts';
+import { isSkipped } from '../skip-mark.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -24,6 +25,10 @@ export class KeyWatches implements ShownKeys, StateWatcher {
 
   fingerprintOf(key: string): string | undefined {
     return this.#requests.known(key)?.fingerprint;
+  }
+
+  isSkipped(key: string): boolean {
+    return isSkipped(this.#requests.known(key));
   }
 
   reachBackTo(stamp: number): boolean {
@@ -62,14 +67,14 @@ export class KeyWatches implements ShownKeys, StateWatcher {
   #tellOfRefresh(records: PreparedTransaction['after']): void {
     for (const { collection, state } of records) {
       const request = collection === hubRequestsCollection ? hubRequestIn(state) : undefined;
-      if (request === undefined) continue;
+      if (request === undefined || isSkipped(request.counted)) continue;
       const { key, fingerprint } = request.counted;
       for (const listener of this.#byClient.get(request.client) ?? []) listener.counted(key, fingerprint);
     }
   }
 
   #tell({ idempotency, earlier }: Delta, fingerprint: string | undefined): void {
-    if (idempotency === undefined || fingerprint === undefined) return;
+    if (idempotency === undefined || fingerprint === undefined || isSkipped(idempotency)) return;
     for (const listener of this.#byClient.get(earlier?.client) ?? []) listener.counted(idempotency.key, fingerprint);
   }
 }

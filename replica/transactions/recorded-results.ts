@@ -2,9 +2,10 @@
 import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { DocumentName, RecordedResult } from '../crdt/delta.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
+import { skipMark } from '../skip-mark.ts';
 import type { RequestResult } from '../transaction.ts';
 
-/** @returns undefined if the results are too large to be recorded */
+/** @returns undefined, or only the mark of a skip, if the results are too large to be recorded */
 export function recorded(results: readonly RequestResult[]): readonly RecordedResult[] | undefined {
   let bytes = 0;
   const all: RecordedResult[] = [];
@@ -12,7 +13,8 @@ export function recorded(results: readonly RequestResult[]): readonly RecordedRe
     const one = recordedOf(result);
     const names = one.kind === 'IDS' ? one.ids : one.documents.flatMap(({ collection, id }) => [collection, id]);
     for (const name of names) bytes += 1 + Buffer.byteLength(name);
-    if (bytes > transactionLimits.recordedResultBytes) return undefined;
+    if (bytes > transactionLimits.recordedResultBytes)
+      return results.at(-1) === skipMark ? [recordedOf(skipMark)] : undefined;
     all.push(one);
   }
   return all;

@@ -157,6 +157,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   /** Looks for an operation that the device sent before this sync. @param since its idempotency stamp */
   lookUp(key: string, since: number | undefined): void {
     const { keys } = this.replica;
+    if (keys.isSkipped(key)) return;
     const fingerprint = keys.fingerprintOf(key);
     if (fingerprint !== undefined) this.counted(key, fingerprint);
     else if (since !== undefined && !keys.reachBackTo(since)) {

@@ -26,7 +26,8 @@ export const shown = (document: StoredDocument, context: SharedContext): Resolve
 export function getDocument(context: SharedContext, collection: string, id: string): ResolverDocument | undefined {
   const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
   const { device, reader } = context;
-  device?.observer?.got?.({ collection, id: idNamedBy(collection, id, hasIn(reader)) }, reader.isUnlimited);
+  const isFound = found !== undefined;
+  device?.observer?.got?.({ collection, id: idNamedBy(collection, id, hasIn(reader)) }, reader.isUnlimited, isFound);
   return found && resolverDocument(found, context.onFieldRead);
 }
 
@@ -117,6 +118,7 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
       : removeDocument(writer, collection, unchanged, context);
     const isRemoved = writer.atomically(() => atOnce(removal));
     if (isRemoved) context.device?.observer?.wrote(row, writer.isUnlimited);
+    else context.device?.observer?.removedNothing?.(writer.isUnlimited);
     return isRemoved;
   },
 });

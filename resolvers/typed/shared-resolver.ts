@@ -1,5 +1,5 @@
 /** The helper `shared`, which runs a shared resolver at the server. */
-import type { GraphQLFieldResolver } from 'graphql';
+import type { GraphQLFieldResolver, GraphQLResolveInfo } from 'graphql';
 import type { Context } from '../context.ts';
 import { withCounts } from '../counts.ts';
 import { effectCheckOf } from '../effect-check.ts';
@@ -29,11 +29,26 @@ export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, 
     const informed = withInfo(resolver, type, fieldName, isMutation ? 'mutation' : 'query');
     const run = (tools: object) => settledValue(informed(parent, args, tools), `${parentType.name}.${fieldName}`);
     if (!isMutation) return run(reportingTools(context, parent));
-    if (context.device) effectCheckOf(context.device)?.noteShared(context.device.responseKey);
-    return inTransaction(context, run, parentType.getFields()[fieldName]?.extensions.merges === true);
+    return inTransaction(
+      context,
+      followed(run, context, info),
+      parentType.getFields()[fieldName]?.extensions.merges === true,
+    );
   };
   sharedResolvers.set(resolve, resolver);
   return resolve;
+}
+
+/** The commit may run a resolver again, so the check of a queued mutation follows each run. */
+function followed(run: (tools: object) => unknown, { device }: Context, { returnType }: GraphQLResolveInfo) {
+  const effects = effectCheckOf(device);
+  if (device === undefined || effects === undefined) return run;
+  const { responseKey } = device;
+  effects.noteShared(responseKey);
+  return (tools: object) => {
+    const end = effects.follow(responseKey, returnType);
+    return end(run(tools));
+  };
 }
 
 function reportingTools(context: Context, parent: unknown): object {

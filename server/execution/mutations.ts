@@ -8,12 +8,12 @@ import { taggedFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
-import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
 import { eventIdOf } from '../../replica/names/event-id.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { forwardingReader } from '../../replica/query/indexes/forwarding-reader.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
+import { isSkipped } from '../../replica/skip-mark.ts';
 import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { effectCheckOf } from '../../resolvers/effect-check.ts';
@@ -25,20 +25,15 @@ import { clientError } from '../operation/graphql-errors.ts';
 import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
-import { type Causality, type Result, wrote } from '../operation/result.ts';
+import { asSkipped, type Causality, type Result, wrote } from '../operation/result.ts';
 import { IndexPatience, MissedIndexes } from './index-patience.ts';
 import { upsertsOnly } from './only-erased.ts';
 import { requireRoles } from './present-roles.ts';
+import { checkEffects, withRefusedResult } from './queued-effects.ts';
 import { finalExtensions, isOnlyAssumedTemporary, RepeatedRefusals } from './repeated-refusals.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { referredToHub } from './site-holdings.ts';
 import { mayStrandFiles, runMarkingFiles } from './stranded-files.ts';
-
-/** V140. Adds a last request, which refuses a queued mutation that lacks an effect which its device showed. */
-function checkEffects({ device, transaction, turns }: Context): MaybePromise<unknown> {
-  const effects = effectCheckOf(device);
-  return effects && transaction && turns.runNow(transaction.requestInSteps((writer) => effects.check(writer)));
-}
 
 /** What stays the same if a mutation runs again. */
 interface Mutation {
@@ -186,7 +181,7 @@ export class Mutations {
         if (transaction.isFailureInDoubt()) await this.#confirmFailure(transaction);
         return 'data' in first ? { errors: first.errors, data: null } : first;
       }
-      const checked = checkEffects(context);
+      const checked = checkEffects(context, operation, first);
       if (checked instanceof Promise) await checked;
       if (!isDryRun(request)) return await this.#commit(transaction, first, mutation, context);
       await context.turns.run(this.#options.replica.rehearse(transaction, commitCheck(context, request.principal)));
@@ -265,7 +260,12 @@ export class Mutations {
     };
   }
 
-  #answer(
+  #answer(committed: Committed, first: Result, mutation: Mutation, warnings: Warnings | undefined) {
+    const answer = this.#resultOf(committed, first, mutation, warnings);
+    return isSkipped(committed.made?.idempotency) ? Promise.resolve(answer).then(asSkipped) : answer;
+  }
+
+  #resultOf(
     { token, write, again, replay, made }: Committed,
     first: Result,
     mutation: Mutation,
@@ -312,6 +312,6 @@ export class Mutations {
    */
   #undone(error: unknown): Result {
     if (error instanceof IdempotencyMismatchError || error instanceof IdempotencyExpiredError) throw error;
-    return { ...this.#runner.failed([error]), data: null };
+    return withRefusedResult({ ...this.#runner.failed([error]), data: null }, error);
   }
 }

@@ -78,8 +78,8 @@ export function deviceOperationOf(
     hasMemberships: (collection) => soughtCollections(definitions.collections).has(collection),
     warnOf: (doubt, { collection, id }) => logger.warn({ collection, id }, warnings[doubt]),
   };
-  const { awaited }: Readonly<Record<string, unknown>> = Object(request.extensions?.causality);
-  const caller = { isUnlimited: rights.isUnlimited, isWaiting: awaited === true };
+  const { awaited, listsSkips }: Readonly<Record<string, unknown>> = Object(request.extensions?.causality);
+  const caller = { isUnlimited: rights.isUnlimited, isWaiting: awaited === true, listsSkips: listsSkips === true };
   return new DeviceOperation({
     seed,
     matched,

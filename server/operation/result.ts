@@ -21,6 +21,8 @@ export type ResultExtensions = {
   readonly causality?: Causality;
   /** Only if the mutation was carried out before. */
   readonly idempotency?: { readonly replayed: true };
+  /** Only if the resolver of a queued mutation has not done what its user expects (V140). */
+  readonly skipped?: true;
   /** Names in the operation that do not exist, and scans of large collections. */
   readonly warnings?: readonly string[];
   readonly explain?: readonly Explanation[];
@@ -76,6 +78,8 @@ export function wrote(
     ...(messages.length > 0 && { warnings: messages }),
   });
 }
+
+export const asSkipped = (shown: Result): Result => extended(shown, { ...shown.extensions, skipped: true });
 
 /** @param shown contains its token, which is removed if the client opted out */
 export function answerTo(

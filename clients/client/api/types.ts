@@ -69,6 +69,8 @@ export interface RefusedOperation extends RefusedWrite {
   readonly document: string;
   readonly operationName: string | undefined;
   readonly variables: Readonly<Fields>;
+  /** What the server's resolver returned, if it has skipped the mutation. */
+  readonly result: Pick<Result, 'data'> | undefined;
   /** The ids of the files that it names. The device keeps them for `client.files.get`. */
   readonly files: readonly string[];
   /**

@@ -10,6 +10,7 @@ import { guarded } from '../../connection/store.ts';
 import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
+import { isSkipped } from '../../outbox/transitions.ts';
 import { storageErrorOf } from '../../storage/storage.ts';
 import { failure, resultFrom, tokenIn } from '../api/results.ts';
 import type { LogEntry, Result } from '../api/types.ts';
@@ -28,7 +29,14 @@ import {
   transition,
 } from './transitions.ts';
 import { Place, plainBodyOf, sendDirect, sendFromMemory, unstorable, unstoredBodyOf } from './unqueued.ts';
-import { eventOf, showMilliseconds, untilShown, untilShownByServer, whilePatient } from './verdict.ts';
+import {
+  eventOf,
+  resolverResultOf,
+  showMilliseconds,
+  untilShown,
+  untilShownByServer,
+  whilePatient,
+} from './verdict.ts';
 
 /** What all mutations of one user share. */
 export interface MutationHost extends MutationsOptions {
@@ -102,7 +110,8 @@ export class Mutation {
 
   /** Whether the caller alone gets the refusal that the outbox has now. */
   get hidesRefusal(): boolean {
-    return this.#machine.state.kind === 'dismissing';
+    const { state } = this.#machine;
+    return state.kind === 'dismissing' || ('answer' in state && state.answer?.extensions.skipped === true);
   }
 
   send(event: MutationEvent): void {
@@ -119,6 +128,10 @@ export class Mutation {
   recordChanged(write: OutboxWrite | undefined): void {
     // A repetition needs the idempotency key of the last attempt, which another tab may have made.
     if (write && !this.#withdrawn.signal.aborted) this.#write = write;
+    const skip = write && isSkipped(write) && resolverResultOf(write);
+    // A tab that does not send learns the result from the record.
+    if (skip && !('answer' in this.#machine.state))
+      this.send({ kind: 'answered', result: resultFrom('server', { ...skip, extensions: { skipped: true } }) });
     const event = eventOf(write);
     if (event) this.send(event);
   }
@@ -350,7 +363,8 @@ export class Mutation {
     if (mayBeCancelled && (await queue.store.hasReceipt(receiptOfCancelled(key)))) return { kind: 'cancelled' };
     // Only the leader gets the server's answer.
     const lacksAnswer = () => !('answer' in this.#machine.state) && queue.isReady();
-    await session.until(() => !queue.store.writes.has(key) && !lacksAnswer(), timeoutSignal(showMilliseconds));
+    const isOver = () => !queue.store.writes.has(key) || isSkipped(queue.store.writes.get(key));
+    await session.until(() => isOver() && !lacksAnswer(), timeoutSignal(showMilliseconds));
     await untilShown(session, queue.outbox.token);
     return finished;
   }
@@ -372,6 +386,8 @@ export class Mutation {
     const { request, key } = this.#call;
     this.#fileHold.abort();
     const wasStored = this.#write !== undefined && !this.#withdrawn.signal.aborted;
+    // The caller learns what the resolver has decided, so the list need not tell it.
+    if (wasStored && result.extensions.skipped) void this.#dismiss().catch(ignore);
     this.#resolve(wasStored ? { ...result, extensions: { ...result.extensions, id: key } } : result);
     if (result.extensions.source === 'server')
       this.#host.device?.session.seen.noteShown(new ServerAnswer(result, request));

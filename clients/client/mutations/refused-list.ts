@@ -10,6 +10,7 @@ import type { RefusedOperation, Result } from '../api/types.ts';
 import { withoutErased } from '../queue/erased-operation.ts';
 import { fileIdsOf, type OperationQueue, operationIn } from '../queue/operation-queue.ts';
 import { descriptionOf } from './unsent-list.ts';
+import { resolverResultOf } from './verdict.ts';
 
 export interface RefusedListOptions {
   readonly queue: OperationQueue;
@@ -74,6 +75,7 @@ export class RefusedList {
       collection,
       rows: [],
       error: new RequestError(errors),
+      result: resolverResultOf(write),
       dismiss: () => this.#options.queue.outbox.dismiss(key),
       files: fileIdsOf(write),
       retry: (given = variables, document = undefined) => retry(given, document).catch(failure),

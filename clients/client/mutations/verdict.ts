@@ -1,7 +1,8 @@
 /** The waits between storing a mutation and giving its caller the server's result. */
 import { anySignal, timeoutSignal } from '../../connection/signals.ts';
 import { isJudged, type OutboxWrite } from '../../outbox/outbox-write.ts';
-import { isCancelled } from '../../outbox/transitions.ts';
+import { isCancelled, isSkipped } from '../../outbox/transitions.ts';
+import type { Result } from '../api/types.ts';
 import type { OnlineLink } from '../link/online-link.ts';
 import { isHeardSoon, patienceMilliseconds, whileOnline } from '../link/server-operations.ts';
 import { isBehind } from '../seen/token-order.ts';
@@ -19,12 +20,17 @@ const stragglerMilliseconds = 100;
 export function eventOf(write: OutboxWrite | undefined): MutationEvent | undefined {
   if (write === undefined) return { kind: 'removed' };
   if (isCancelled(write)) return { kind: 'cancelled' };
+  if (isSkipped(write)) return { kind: 'committed' };
   if (isJudged(write))
     return write.state === 'refused' ? { kind: 'refused', errors: write.errors } : { kind: 'committed' };
   const errors = write.errors ?? write.lastErrors;
   if (errors !== undefined || write.state === 'deferred') return { kind: 'deferred', errors };
   return write.state === 'sent' ? { kind: 'sent' } : undefined;
 }
+
+/** What the resolver returned for a mutation that it has skipped. The cast is safe, as only that is stored here. */
+export const resolverResultOf = ({ errors }: OutboxWrite) =>
+  errors?.[0]?.extensions?.result as Pick<Result, 'data'> | undefined;
 
 /** Gives up offline, and after 15 seconds even during a long upload. */
 export async function whilePatient(link: OnlineLink, session: MutationSession, isOver: () => boolean): Promise<void> {

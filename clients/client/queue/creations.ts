@@ -2,7 +2,7 @@
  * Tracks which operations depend on a queued creation with an id that the app chose. If the creation is refused, its
  * dependents are refused too: the id may belong to somebody else's document, which they would then change.
  *
- * An upsert of a row depends on any queued creation of it. The server would take the missing document for a removed one.
+ * An upsert of a row depends on any queued creation of it. The server would take the missing document for removed.
  */
 import { finalErrors, RequestError } from '../../connection/request-error.ts';
 import type { Trial } from '../../device/engine-types.ts';

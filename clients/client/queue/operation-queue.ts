@@ -74,7 +74,7 @@ export interface OperationQueueOptions {
   answered(): void;
 }
 
-/** Hears from the server before the stored record changes. That record never has the server's result. */
+/** Hears from the server before the stored record changes. That record has the server's result only after a skip. */
 export interface ResponseListener {
   answered(key: string, response: unknown): void;
   committed(key: string): void;
@@ -279,7 +279,9 @@ export class OperationQueue implements WriteSource {
     else if (batch.length > shortBatch) this.#batchLength = shortBatch;
     // The last answer's token includes the whole batch, so a sync has few tokens to check for lost writes (V39).
     const token = answers[taken.length - 1]?.extensions?.causality?.token;
-    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token });
+    const answersByKey = new Map(sent.map(({ key }, place) => [key, answers[place]]));
+    const accept = (write: OutboxWrite) =>
+      judged(write, { kind: 'accepted', token, answer: answersByKey.get(write.key) });
     await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });
   }
 

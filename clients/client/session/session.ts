@@ -8,6 +8,7 @@ import { guarded, type Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { Outbox } from '../../outbox/outbox.ts';
+import { isSkipped } from '../../outbox/transitions.ts';
 import { type WriteChanges, WriteStore } from '../../outbox/write-store.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import type { SyncReader } from '../../sync/sync-reader.ts';
@@ -289,7 +290,7 @@ export class Session {
   #writesChanged(changes: WriteChanges): void {
     for (const write of changes.values()) {
       this.#needsToken ||= write?.errors?.[0]?.extensions?.code === 'PRECONDITION_FAILED';
-      if (write?.state === 'refused' && this.#tabs.isLeader)
+      if (write?.state === 'refused' && !isSkipped(write) && this.#tabs.isLeader)
         this.#tabs.tell({ kind: 'verdict', key: write.key, errors: write.errors });
     }
     this.#check();

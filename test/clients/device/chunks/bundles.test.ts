@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { gzippedBytesOf, pageOf, plainChunks, withEsbuild, withVite } from '../../../../bench/device/chunks.ts';
 
 /** Each limit is a little above the present size, so that growth is a decision. bench/aims.md has the aim. */
-const mostGzippedBytes = { vite: 252_300, esbuild: 261_300 };
+const mostGzippedBytes = { vite: 253_000, esbuild: 262_000 };
 
 /** The source files of the features that have an optional chunk. */
 const optionalCode = [

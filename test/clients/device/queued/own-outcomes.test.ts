@@ -84,7 +84,7 @@ it('a creation that is skipped for a removed row is listed, although its caller 
   expect(refusals()).toEqual(['PRECONDITION_FAILED']);
 });
 
-it('a resolver that writes something else in place of the shown effect is stored', async () => {
+it('a resolver that writes something else in place of the shown effect is stored, and listed', async () => {
   const { server, device, client, refusals } = await open();
   device.goOffline();
   await server.ask(annBooks);
@@ -93,6 +93,6 @@ it('a resolver that writes something else in place of the shown effect is stored
   device.goOnline();
   await pass(5_000);
 
-  expect(refusals()).toEqual([]);
+  expect(refusals()).toEqual(['SKIPPED']);
   expect((await server.ask('{ waits { nodes { guest } } }')).data).toEqual({ waits: { nodes: [{ guest: 'bob' }] } });
 });
