@@ -521,7 +521,7 @@ describe('The built template', patient, () => {
     await tab.goto(await app.linkInMail('ann', 'Reset your password'));
     await submit(tab, 'Save', { 'New password': 'another password' });
 
-    await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    await expectStatus(tab, 'Your password has changed.');
     if (state === 'closed') await ann.tab.goto(app.url);
     await ann.tab.getByRole('heading', { name: 'Sign in' }).waitFor();
     await expect.poll(traces, within).toEqual([]);
