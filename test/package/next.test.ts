@@ -511,7 +511,9 @@ describe('The built template', patient, () => {
       .setInputFiles({ name: 'photo.png', mimeType: 'image/png', buffer });
     await expectPhoto(ann.tab, 'Plan of ann');
     await untilKept(ann.tab);
-    const traces = async () => [...new Set((await storedText(ann.tab)).match(/Plan of ann|Team of ann|file chunk/g))];
+    // The cached scripts have the words of a chunk's key too, but no id after them.
+    const marks = /Plan of ann|Team of ann|file chunk(?= \w)/g;
+    const traces = async () => [...new Set((await storedText(ann.tab)).match(marks))];
     expect(await traces()).toHaveLength(3);
     if (state === 'closed') await ann.tab.goto(`${app.url}/icon.svg`);
     await using phone = await openBrowser();
