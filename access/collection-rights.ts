@@ -12,8 +12,7 @@ import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/
 import { equalValues } from '../replica/values/value.ts';
 import { allOf, everything, nothing } from './judgement.ts';
 import { type Account, explainRefusal, mayNot, Refusal, type Refused } from './refusals.ts';
-import type { MaskRule, RuleFilter } from './rule-filter.ts';
-import { maskedPaths } from './rule-filter.ts';
+import { type MaskRule, maskedPaths, type RuleFilter } from './rule-filter.ts';
 import {
   type Former,
   filterOfRules,

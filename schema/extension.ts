@@ -1,4 +1,5 @@
 /** The fields of custom resolvers. They get documents with their defined fields as properties, and limited time. */
+
 import {
   defaultFieldResolver,
   type GraphQLAbstractType,
@@ -23,6 +24,7 @@ import type { ApiNames } from '../definitions/api-names.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { isComplete } from '../resolvers/complete.ts';
 import type { Context } from '../resolvers/context.ts';
+import { declaredPart } from '../resolvers/declared-part.ts';
 import type { Relation, Sharing } from '../resolvers/manifest.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
@@ -251,7 +253,7 @@ function typed(value: unknown, type: GraphQLType, name: string, context: Context
   // A scalar would send the inner form as it is, with the collection's definition.
   if (!(value instanceof ResolverDocument) || isLeafType(nullable)) return value;
   if (!isAbstractType(nullable) && isRemovalAs(value, nullable.name)) return value;
-  return isIncomplete(value) && !isNonNullType(type) ? null : ResolverDocument.typed(value);
+  return isIncomplete(value) && !isNonNullType(type) ? null : declaredPart(ResolverDocument.typed(value), context);
 }
 
 function typedItems(items: Iterable<unknown>, type: GraphQLType, name: string, context: Context): unknown[] {

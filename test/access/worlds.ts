@@ -12,7 +12,7 @@ import { pathsOf } from '../../access/rule-filter.ts';
 import { isVisible, maskedIn } from '../../access/sight.ts';
 import { showsSame } from '../../replica/crdt/document.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
-import { withoutHidden } from '../../replica/query/hidden-fields.ts';
+import { isPath, withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -250,7 +250,8 @@ export class Worlds implements AsyncDisposable {
       if (others === undefined) return this.#sees((view) => view.get('items', id)) ? fields : undefined;
       return isSeen(others) ? fields : others;
     }
-    let unlike = fields;
+    // A40. No reader knows of a field without a definition.
+    let unlike: Fields = { ...fields, undeclared: id };
     using view = this.#sites[0]?.api.replica.read();
     const unknown = view ? unknownFields(rights, writtenDocument('items', id, fields), view) : [];
     for (const path of unknown) unlike = copied(unlike, others ?? {}, path);
@@ -315,7 +316,7 @@ function unknownFields(rights: Rights, document: StoredDocument, referred: Docum
   const rule = rights.visible('items');
   const judged = rule === undefined ? [] : [...pathsOf(rule)].map(formatKeypath);
   const hidden = [...rights.hidden('items'), ...maskedIn(rights.masks('items'), document, referred)];
-  return hidden.filter((path) => !judged.includes(formatKeypath(path)));
+  return hidden.filter(isPath).filter((path) => !judged.includes(formatKeypath(path)));
 }
 
 /** Replaces each field as a whole, and forgets the likes. @returns false if nothing was to be done */

@@ -99,6 +99,19 @@ it('A40: a live query and a device hear nothing of a write to them', async () =>
   }
 });
 
+it('A40: a document that a resolver has read as the admin shows a user none', async () => {
+  const boss = (_parent: unknown, _: unknown, context: t.ServerContext) => context.asAdmin().reader().get('staff', 'a');
+  const site = await siteWithAda(
+    staffWith({ typeDefs: 'extend type Query { boss: Employee }', serverResolvers: { Query: { boss } } }),
+  );
+  const query = '{ boss { offices document { value } } }';
+
+  expect((await askGeneric(site, query, await user('eve'))).data).toEqual({
+    boss: { offices: declared.offices, document: { value: declared } },
+  });
+  expect((await askGeneric(site, query, admin)).data.boss.document).toEqual({ value: stored });
+});
+
 it('A40: a field leaves with its definition, and returns with it', async () => {
   const withDesk = staffWith({}, {}, { desk: t.int() });
   const eve = await user('eve');
