@@ -135,4 +135,32 @@ export const ofWorld: readonly Mutation[] = [
     find: "state.storage === 'bypassed' ? recover(state) : step(state)",
     replacement: 'step(state)',
   },
+  {
+    rule: 'A1',
+    what: 'a field that a rule hides in all documents reaches devices',
+    file: 'access/collection-rights.ts',
+    find: 'else hidden.push(...paths);',
+    replacement: "else if (path[0] === 'fee') hidden.push(...paths);",
+  },
+  {
+    rule: 'A40',
+    what: 'undefined fields reach devices',
+    file: 'access/collection-rights.ts',
+    find: 'if (undefinedFields) masks.set(',
+    replacement: 'if (false) masks.set(',
+  },
+  {
+    rule: 'removed field',
+    what: 'a device resumes across a deploy that removes a field, and keeps its values',
+    file: 'access/undefined-fields.ts',
+    find: 'return this.#hash;',
+    replacement: "return '';",
+  },
+  {
+    rule: 'H7',
+    what: 'without a history rule, each reader gets all former values',
+    file: 'access/seen-versions.ts',
+    find: 'rights.history(document.collection) !== undefined',
+    replacement: 'true',
+  },
 ];

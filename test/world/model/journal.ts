@@ -147,6 +147,14 @@ export interface Holding {
   readonly values: ReadonlySet<string>;
 }
 
+/** A user's storage in the end, or an answer that a user has received. */
+export interface Searched {
+  readonly place: string;
+  /** When the user asked for it. The time of a storage is the end. */
+  readonly at: number;
+  readonly text: string;
+}
+
 /** From a fault of a device's storage until all its tabs have called the healed storage ready. */
 export interface Outage {
   readonly from: number;
@@ -188,6 +196,9 @@ export class Journal {
   readonly addersByFile = new Map<string, string>();
   /** Until then, each server had its site's whole log. */
   firstOutageAt = Number.POSITIVE_INFINITY;
+  /** Until then, all readers of a document may have its `resetCode`. */
+  fieldRemovedAt = Number.POSITIVE_INFINITY;
+  readonly searched: Searched[] = [];
   /** The receipts that the sink has got. */
   readonly delivered = new Set<number>();
 }

@@ -1,8 +1,10 @@
 /** The verdict on a schedule. docs/internals/testing.md says how the model works. */
+
 import { droppedAfterErasure, keptAfterErasure } from './erasures.ts';
 import type { Fault, Journal, Screen } from './journal.ts';
 import { isLeafletTitle, judgeShelves } from './library.ts';
 import { hiddenAmongLosses, judgeLosses } from './losses.ts';
+import { leakedMarks } from './marks.ts';
 import { judgeOutcome } from './outcomes.ts';
 import { type Fact, Past } from './past.ts';
 import { mayRead } from './rights.ts';
@@ -49,4 +51,5 @@ export function* judge(journal: Journal, end: Screen): Generator<Fault> {
   yield* droppedAfterErasure(state, new Set(end.rows.keys()));
   yield* keptAfterErasure(state);
   yield* keptOnDevices(state);
+  yield* leakedMarks(journal);
 }

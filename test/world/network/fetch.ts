@@ -1,9 +1,11 @@
 /** `fetch` over simulated sockets. Node's own has a pool and timers that would outlast a world. */
+
 import type { Duplex } from 'node:stream';
 import { fetchOver } from '../../../server/http/fetch.ts';
+import type { Listener, Wiretap } from './wiretap.ts';
 
 export const fetchThrough =
-  (connect: (port: number) => Duplex, jar?: { cookie: string | undefined }) =>
+  (connect: (port: number) => Duplex, jar?: { cookie: string | undefined }, wiretap?: Wiretap) =>
   async (input: string | URL | Request, init?: RequestInit): Promise<Response> => {
     // A request with a signal would stay in memory until the garbage collector has run twice.
     const request = new Request(input, { ...init, signal: null });
@@ -16,6 +18,7 @@ export const fetchThrough =
     if (!headers.has('accept')) headers.set('accept', '*/*');
     if (!headers.has('accept-encoding')) headers.set('accept-encoding', 'gzip');
     signal.throwIfAborted();
+    const hear = wiretap?.listen();
     try {
       const parts = { method, headers, body, duplex: 'half' };
       const sent = new Request(url, parts);
@@ -23,7 +26,7 @@ export const fetchThrough =
       // The jar holds one cookie, and ignores its attributes.
       const [cookie] = response.headers.getSetCookie();
       if (jar && cookie) jar.cookie = cookie.split(';')[0];
-      return Object.defineProperty(decoded(response, signal), 'url', { value: url });
+      return Object.defineProperty(decoded(response, signal, hear), 'url', { value: url });
     } catch (cause) {
       throw failureOf(cause, signal);
     }
@@ -32,7 +35,7 @@ export const fetchThrough =
 const failureOf = (cause: unknown, signal: AbortSignal): unknown =>
   signal.aborted ? signal.reason : new TypeError('fetch failed', { cause });
 
-function decoded(response: Response, signal: AbortSignal): Response {
+function decoded(response: Response, signal: AbortSignal, hear: Listener | undefined): Response {
   const { body, headers } = response;
   if (body === null) return response;
   const isCompressed = headers.get('content-encoding') === 'gzip';
@@ -40,8 +43,9 @@ function decoded(response: Response, signal: AbortSignal): Response {
   const plain = new ReadableStream({
     async pull(controller) {
       const { done, value } = await reader.read().catch((cause) => Promise.reject(failureOf(cause, signal)));
-      if (done) controller.close();
-      else controller.enqueue(value);
+      if (done) return controller.close();
+      hear?.(value);
+      controller.enqueue(value);
     },
     cancel: (reason) => reader.cancel(reason),
   });

@@ -1,7 +1,9 @@
 /** What the pages of one browser share: its clock, channels, Web Locks and `localStorage`. */
+
 import { MachineClock } from '../../simulation/machine.ts';
 import type { Process } from '../../simulation/process.ts';
 import type { Scheduler } from '../../simulation/scheduler.ts';
+import type { Wiretap } from '../network/wiretap.ts';
 
 export interface BrowserPage extends EventTarget {
   readonly process: Process;
@@ -19,6 +21,8 @@ export class Browser {
   /** React Native has no web streams, so its `fetch` gives whole responses. */
   hasStreams = true;
   channelMilliseconds = 1;
+  /** Hears the pages that open after it is set. */
+  wiretap: Wiretap | undefined;
   readonly #channels = new Set<{ readonly name: string; hear(data: unknown): void }>();
   readonly #locks = new Map<string, Promise<unknown>>();
 

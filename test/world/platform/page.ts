@@ -56,7 +56,7 @@ function globalsOf(page: Page, browser: Browser, world: Surroundings) {
   const timeout = (milliseconds: number) => timeoutSignal(timers, milliseconds);
   const log = (...parts: unknown[]) => world.trace.add(name, () => `logs ${parts.join(' ')}`);
   const error = (...parts: unknown[]) => world.report(name, parts.join(' '));
-  const fetch = fetchThrough((port) => page.connect(port), browser);
+  const fetch = fetchThrough((port) => page.connect(port), browser, browser.wiretap);
   return {
     ...timerFunctions(timers),
     setImmediate: undefined,
@@ -114,6 +114,7 @@ function webSocketClassOf(page: Page, browser: Browser): new (url: string, proto
       super(url, protocols, options);
       // A browser throws nothing if nobody listens.
       this.on('error', () => {});
+      if (browser.wiretap) this.on('message', browser.wiretap.listen());
     }
   };
 }

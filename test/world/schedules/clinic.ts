@@ -9,6 +9,8 @@ import {
   defineCollections,
   enumeration,
   int,
+  list,
+  map,
   mapOf,
   type Resolvers,
   reference,
@@ -35,19 +37,21 @@ const me = { eq: claim('sub') };
 const member = { posts: { some: { user: me } } };
 const doctor = { posts: { some: { user: me, role: { eq: 'DOCTOR' } } } };
 const inMyWard = { parent: { is: member } };
-const allowing = <Rule>(rule: Rule) => ({ read: rule, create: rule, update: rule, remove: rule });
-const content = { title: string(), body: string(), tags: setOf(string()), visits: counter(), photo: attachment() };
+const allowing = <Rule>(rule: Rule) => ({ read: rule, create: rule, update: rule, remove: rule, history: rule });
+const modelled = { title: string(), body: string(), tags: setOf(string()), visits: counter(), photo: attachment() };
 const dependent = { onRemove: 'removeDependents' } as const;
 const shared = { write: true } as const;
 
 const trimTitle = ({ title }: { readonly title: string | null }) =>
   title?.endsWith(' ') ? { title: title.trim() } : undefined;
 
-export type DeployedChange = SchemaChange | 'migrate';
+export type DeployedChange = SchemaChange | 'migrate' | 'no reset code';
 
 function collectionsOf(changes: ReadonlySet<DeployedChange>, witness: Witness) {
   const migration = changes.has('migrate') ? { migrate: trimTitle } : {};
   const newField: object = changes.has('a new field') ? { remark: string() } : {};
+  const resetCode: object = changes.has('no reset code') ? {} : { resetCode: string() };
+  const content = { ...modelled, contacts: list(map({ name: string() })), ...resetCode };
   const hasOtherRules = changes.has('other read rules');
   // The other rule of charts admits the same users, but a token cannot tell.
   const chartReaders = [signedIn(inMyWard), ...(hasOtherRules ? [signedIn({ welcomedBy: me })] : [])];
@@ -70,6 +74,7 @@ function collectionsOf(changes: ReadonlySet<DeployedChange>, witness: Witness) {
         parent: reference('wards', dependent),
         diagnosis: string({ read: signedIn({ parent: { is: doctor } }) }),
         fee: string({ read: role('billing') }),
+        audit: string({ read: role('auditor') }),
         welcomedBy: string(),
         ...newField,
       },
@@ -93,6 +98,8 @@ function collectionsOf(changes: ReadonlySet<DeployedChange>, witness: Witness) {
       { access: { read: leafletReaders } },
     ),
     ...(changes.has('a new collection') && { rooms: collection('Room', content, { access: allowing(signedIn) }) }),
+    // It has no rule for its history, so only its writers may read its former values.
+    memos: collection('Memo', { body: string() }, { access: { read: signedIn, create: signedIn, update: signedIn } }),
     slips: collection('Slip', { number: int() }, { access: allowing(signedIn) }),
     receipts: collection(
       'Receipt',
@@ -150,6 +157,7 @@ export function clinic(changes: ReadonlySet<DeployedChange>, witness: Witness) {
         topics: shared,
         replies: shared,
         leaflets: shared,
+        memos: shared,
         slips: shared,
         receipts: shared,
       },

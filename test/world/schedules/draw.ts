@@ -4,6 +4,7 @@
  * Each seed leaves out some features, which reaches states that an even mix does not.
  * Source: Groce et al., Swarm Testing (ISSTA 2012).
  */
+
 import { Random } from '../../simulation/random.ts';
 import { collectionOf, type Field } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
@@ -11,6 +12,7 @@ import { defaultStorageMode, storageRandomOf } from '../storage/draw.ts';
 import { BrowsingDrawer } from './draw-browsing.ts';
 import { EditDrawer, type EditKind, type Focus } from './draw-edits.ts';
 import { HardshipDrawer } from './draw-hardships.ts';
+import { withPrying } from './draw-prying.ts';
 import { StorageDrawer } from './draw-storage.ts';
 import {
   type Action,
@@ -237,5 +239,5 @@ export function drawSchedule(seed: number, isAllAutoSync = false, storageMode = 
   const withBrowsing = new BrowsingDrawer(random, withHardships, isAllAutoSync).steps;
   const storageRandom = storageRandomOf(seed, storageMode);
   const withStorage = storageRandom ? new StorageDrawer(storageRandom, withBrowsing).steps : withBrowsing;
-  return { seed, hasTinyEvents, isAllAutoSync, steps: withStorage };
+  return { seed, hasTinyEvents, isAllAutoSync, steps: withPrying(random, withStorage) };
 }

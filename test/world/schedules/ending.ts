@@ -1,9 +1,11 @@
 /** The end of each schedule: all faults are mended, and everybody must come to the same documents. */
+
 import { z } from 'zod';
 import type { Screen } from '../model/journal.ts';
 import { isLeafletTitle } from '../model/library.ts';
 import { admin } from '../model/rights.ts';
 import { adminAtHub, type Operator } from './operator.ts';
+import { searchWires } from './prying.ts';
 import { overview, replies } from './queries.ts';
 import type { Seat } from './seat.ts';
 import type { Stage } from './stage.ts';
@@ -107,7 +109,12 @@ async function searchLeftovers({ recorder }: Stage, { device, front }: Seat): Pr
 async function searchStorages(stage: Stage): Promise<void> {
   const search = (place: string, content: unknown, user?: string) =>
     stage.recorder.journal.holdings.push({ place, user, values: new Set(uniqueValuesIn(textIn(content))) });
-  for (const { device } of stage.seats) search(`${device.name}'s device`, await device.storage.read(''), device.name);
+  for (const { device } of stage.seats) {
+    const place = `${device.name}'s device`;
+    const entries = await device.storage.read('');
+    search(place, entries, device.name);
+    stage.recorder.journal.searched.push({ place, at: stage.world.now, text: textIn([entries, device.localItems]) });
+  }
   if (!stage.recorder.journal.writes.some(({ form }) => form === 'erasure')) return;
   const histories = ['charts', 'notes', 'topics', 'replies'].map(
     (name) => `${name}: history(collection: "${name}") { nodes { before after } }`,
@@ -156,6 +163,7 @@ export async function end(stage: Stage, operator: Operator): Promise<Screen> {
 
   for (const seat of seats) await searchLeftovers(stage, seat);
   await searchStorages(stage);
+  await searchWires(stage);
   const { letters } = await stage.data(adminAtHub, '{ letters { nodes { event } } }');
   const events = lettersType.parse(letters).nodes.map(({ event }) => event);
   if (new Set(events).size < events.length) recorder.fault('repeated reaction', 'the sink has written a letter twice');

@@ -66,6 +66,7 @@ export class Operator {
     if (change === 'other read rules') journal.firstRuleChangeAt = Math.min(journal.firstRuleChangeAt, world.now);
     await this.recover(servers);
     for (const site of [hub, spoke]) await site.deploy({ collections: clinic(this.#deployed, recorder) });
+    if (change === 'no reset code') journal.fieldRemovedAt = world.now;
   }
 
   async addReplicaFor(name: DeviceName): Promise<void> {

@@ -1,4 +1,5 @@
 /** Runs a schedule in a new world, and has the model judge it. */
+
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { judge } from '../model/judge.ts';
@@ -6,6 +7,7 @@ import { World } from '../world.ts';
 import { end } from './ending.ts';
 import { Operator } from './operator.ts';
 import { People } from './people.ts';
+import { editOut, pry } from './prying.ts';
 import { Recorder } from './recorder.ts';
 import { earlyAnswersIn, type Outcome } from './shrink.ts';
 import { Stage } from './stage.ts';
@@ -64,6 +66,12 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
       return operator.deploy('migrate');
     case 'migrate':
       return operator.migrate();
+    case 'edit out':
+      return editOut(stage);
+    case 'remove field':
+      return operator.deploy('no reset code');
+    case 'pry':
+      return pry(stage, step.by);
     case 'backup':
       return operator.backUp();
     case 'restore':

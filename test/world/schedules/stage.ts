@@ -1,8 +1,10 @@
 /** The hub, the spoke and the devices of a schedule. */
+
 import { z } from 'zod';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { collectionOf } from '../model/journal.ts';
 import { admin, isAccountant } from '../model/rights.ts';
+import { Wiretap } from '../network/wiretap.ts';
 import type { WorldServer } from '../server.ts';
 import type { Site, Spoke } from '../site.ts';
 import type { World } from '../world.ts';
@@ -10,6 +12,7 @@ import type { Setup } from './app-tab.ts';
 import { clinic } from './clinic.ts';
 import { bystanders, firstDocuments } from './first-documents.ts';
 import { changesOf, documentOf, upsertsOf } from './mutations.ts';
+import { marksOf } from './prying.ts';
 import type { Recorder } from './recorder.ts';
 import { Seat } from './seat.ts';
 import { type Actor, type DeviceName, devices, homes, type ServerName, type Step, servers } from './steps.ts';
@@ -70,6 +73,7 @@ export class Stage {
     for (const name of devices) {
       const server = stage.server(homes[name]);
       const device = await world.openDevice({ name, token: await tokenFor(name, recorder), server });
+      device.wiretap = new Wiretap(() => world.now);
       stage.seats.push(new Seat(world, device, server, recorder, setupOf(name, steps)));
     }
     // `synced` fails while a chunk is missing.
@@ -102,9 +106,13 @@ export class Stage {
     const token = this.#tokensByUser.get(user) ?? (await tokenFor(user, this.recorder));
     this.#tokensByUser.set(user, token);
     const headers = { ...bearer(token), ...(typeof body === 'string' && { 'content-type': 'application/json' }) };
-    return await fetch(`${this.server(server).url}${path}`, { method: 'POST', headers, body })
+    const at = this.world.now;
+    const answer: unknown = await fetch(`${this.server(server).url}${path}`, { method: 'POST', headers, body })
       .then((response) => response.json())
       .catch(() => undefined);
+    if (answer !== undefined && user !== admin)
+      this.recorder.journal.searched.push({ place: `an answer to ${user}`, at, text: JSON.stringify(answer) });
+    return answer;
   }
 
   /** @returns an empty answer if the connection fails */
@@ -141,7 +149,10 @@ export class Stage {
     });
     const lists: Record<string, readonly object[]> = { receipts: [{ _id: '0' }], posts: bystanders };
     for (const [name, values] of entries)
-      lists[collectionOf(name)] = [...(lists[collectionOf(name)] ?? []), documentOf(name, values)];
+      lists[collectionOf(name)] = [
+        ...(lists[collectionOf(name)] ?? []),
+        { ...documentOf(name, values), ...marksOf(name) },
+      ];
     const { query, variables } = upsertsOf(lists);
     await this.data({ user: admin, server: 'replica 0' }, query, variables);
   }

@@ -96,7 +96,10 @@ export type StorageAction =
   /** A check mends the device's network, and makes a write with the step's number. */
   | { readonly kind: 'storage heals' | 'storage check'; readonly device: DeviceName };
 
+export type Prying = { readonly kind: 'edit out' | 'remove field' } | { readonly kind: 'pry'; readonly by: Actor };
+
 export type Action =
+  | Prying
   | Hardship
   | Browsing
   | StorageAction

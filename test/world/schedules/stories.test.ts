@@ -24,6 +24,10 @@ it.each([
   ['overtaking: a stored edit conflicts with a later one from memory', 1922, [301, 302, 303, 304, 305, 306, 314]],
   ['bypass: watches are current while the storage hangs', 1952, [301, 303, 305]],
   ['recovery: the device answers again once its storage has healed', 1952, [301, 303, 305, 308, 309]],
+  ['A1: a hidden value reaches no device', 1, [402]],
+  ['A40: an undefined value reaches no device', 1, [402]],
+  ['removed field: devices lose its values', 4, [403]],
+  ['H7: a value that was edited out reaches no other user', 1, [401, 402]],
 ])('%s, in seed %i', async (_, seed, numbers) => {
   const schedule = drawSchedule(seed);
   const steps = schedule.steps.filter(({ number }) => numbers.includes(number));

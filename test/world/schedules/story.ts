@@ -127,6 +127,12 @@ function actionInWords(action: Action): string {
       return 'the servers restart in turn, with a migrate that trims titles';
     case 'migrate':
       return 'the admin migrates the stored documents';
+    case 'edit out':
+      return 'dee writes a marked value into a memo, and edits it out';
+    case 'remove field':
+      return 'the servers restart in turn, without the field resetCode';
+    case 'pry':
+      return `${who(action.by)} asks for former values, and for whole documents`;
     case 'backup':
       return 'the admin backs up the hub';
     case 'restore':
