@@ -1,18 +1,14 @@
 /** Ends the connections of a cookie whose user has signed out, or has other claims. */
-import type { Principal } from '../../access/principal.ts';
-import { textOf } from '../../access/text.ts';
 import { UnauthenticatedError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { CookieRequest, Cookies } from './cookies.ts';
 import type { Holder } from './holder.ts';
+import { isMereRenewal } from './lasting-claims.ts';
 
 interface Checks {
   begunAt: number;
   passedAt: number;
 }
-
-/** A mere renewal of a session leaves this text as it is. */
-const lastingClaims = ({ claims }: Principal): string => textOf({ ...claims, exp: 0, iat: 0, nbf: 0, jti: 0 });
 
 export class CookieWatch {
   readonly #cookies: Cookies;
@@ -73,7 +69,7 @@ export class CookieWatch {
     if (user === undefined) {
       const isOverdue = this.#elapsed() - checks.passedAt >= accessLimits.cookieGraceMilliseconds;
       if (isOverdue) this.#end(holder, 'the cookie could not be checked: connect again');
-    } else if (user === holder.principal || lastingClaims(user) === lastingClaims(holder.principal)) {
+    } else if (isMereRenewal(holder.principal, user)) {
       checks.passedAt = this.#elapsed();
     } else this.#end(holder, 'the session of the cookie has ended or changed: connect again');
   }

@@ -24,6 +24,10 @@ import { usedNamesOf } from '../operation/used-names.ts';
 const readsPlugins = (operation: Operation, request: OperationRequest): boolean =>
   operation.runsCustomResolvers && request.ofPlugins !== undefined;
 
+/** Whether its result may depend on roles and claims that no rule reads. */
+export const readsPrincipal = ({ runsCustomResolvers, definition, document }: Operation): boolean =>
+  runsCustomResolvers || (definition.operation === 'query' && usedNamesOf(document).fieldNames.has('viewer'));
+
 /** What a subscription shares with others. */
 export interface SharingKeys {
   /** The length of its query and variables. */
@@ -67,10 +71,9 @@ function personOf(operation: Operation, request: OperationRequest, rights: Right
   // No access token tells two visitors apart, and a custom resolver's one-time code must not reach both.
   const isVisitor = principal.subject === undefined && !rights.isUnlimited;
   if ((isVisitor && operation.runsForEachToken) || readsPlugins(operation, request)) return randomUUID();
+  if (readsPrincipal(operation)) return principal;
   // A field of the app may have one of these names too. Then less is shared, which is safe.
   const { fieldNames } = usedNamesOf(operation.document);
-  const asksForViewer = operation.definition.operation === 'query' && fieldNames.has('viewer');
-  if (operation.runsCustomResolvers || asksForViewer) return principal;
   // The URL of an attachment is signed for one principal, and `history` and `writes` list the reader's own writes.
   const isForUser = !rights.isUnlimited && (fieldNames.has('url') || fieldNames.has('history'));
   const isPersonal = isForUser || fieldNames.has('writes');

@@ -17,10 +17,12 @@ import type { Intercept, Transport } from '../execution/interceptor.ts';
 import { hasEvents } from '../execution/watched-queries.ts';
 import type { Holder } from '../identity/holder.ts';
 import type { Identification } from '../identity/identity.ts';
+import { isMereRenewal } from '../identity/lasting-claims.ts';
 import { requestError } from '../operation/graphql-errors.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';
 import { type Answer, codeOf, type Result, type SecretFinder } from '../operation/result.ts';
 import { Connection } from '../subscriptions/connection.ts';
+import { readsPrincipal } from '../subscriptions/sharing-key.ts';
 import { type Relay, Subscription } from '../subscriptions/subscription.ts';
 import { messageHead } from '../subscriptions/web-socket-frames.ts';
 import { clientOf } from '../traffic/clients.ts';
@@ -85,6 +87,8 @@ export class WebSocketSession implements Holder, Dismissible {
   /** Watches the roles with which the visitor entered its rooms. */
   #rolesOfVisitor: Disposable | undefined;
   #isDismissed = false;
+  /** Whether a subscription has started whose resolvers can read all roles and claims. */
+  #hasReadPrincipal = false;
 
   /** @param stream the stream that ws writes to */
   constructor(socket: WebSocket, stream: Socket, options: SessionOptions) {
@@ -251,14 +255,21 @@ export class WebSocketSession implements Holder, Dismissible {
     const renewal = ++this.#renewals;
     const found = await this.#identify(payload);
     if (found === undefined) return;
-    const { principal } = found;
-    if (principal.subject !== this.principal.subject || !this.#options.execution.isAlike(principal, this.principal)) {
+    if (!this.#mayRenewAs(found.principal)) {
       this.outlet.close(CloseCode.Forbidden, 'the new token gives other rights: connect again with it');
       return;
     }
     // An earlier token may take longer to verify.
     if (renewal === this.#renewals) this.identification = found;
     this.outlet.send(JSON.stringify({ type: MessageType.Pong, payload: { authorization: 'accepted' } }));
+  }
+
+  /** Open subscriptions keep their first principal, so the new one must not differ in anything that they can read. */
+  #mayRenewAs(renewed: Principal): boolean {
+    const { execution, intercept } = this.#options;
+    if (renewed.subject !== this.principal.subject || !execution.isAlike(renewed, this.principal)) return false;
+    const areClaimsRead = this.#hasReadPrincipal || intercept !== undefined;
+    return !areClaimsRead || isMereRenewal(this.principal, renewed);
   }
 
   /** The token no longer counts, or never did. Clients connect again after 4403, but not after 4401. */
@@ -390,6 +401,7 @@ export class WebSocketSession implements Holder, Dismissible {
     const others = () => this.#subscriptions();
     const restart = () => this.#restart();
     const reader = { connection: this.#connection, id: messageHead(id), isWaiting, restart, queued, others, relay };
+    this.#hasReadPrincipal ||= readsPrincipal(prepared.operation);
     this.#opening += 1;
     const isTurnedAway = admissions.isFull && this.#closesInstead(crowded);
     const answer: Result | Subscription = isTurnedAway ? {} : await execution.subscribe(prepared, reader);

@@ -20,7 +20,19 @@ const now = () => Date.now() + skippedSeconds * 1_000;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tideline-renewal-'));
   const COLLECTIONS = join(folder, 'collections.ts');
-  const rules = '{ api: { generic: true }, otherCollections: { access: { read: signedIn } } }';
+  const rules = `{
+    api: { generic: true },
+    otherCollections: { access: { read: signedIn } },
+    typeDefs: 'extend type Subscription { rights: String }',
+    serverResolvers: {
+      Subscription: {
+        rights: {
+          subscribe: (_, __, { live }) => live('drafts', {}),
+          resolve: (_, __, { principal }) => [...principal.roles, principal.claims.plan].join(),
+        },
+      },
+    },
+  }`;
   await writeFile(
     COLLECTIONS,
     `import { collection, defineCollections, role, signedIn, string } from 'tideline';
@@ -131,6 +143,38 @@ describe('an open WebSocket', () => {
     renew(await tokenOf({ sub: 'ada', roles }));
     expect((await events.next()).value).toEqual(showing({ documents: { nodes: [{ _id: 'a' }] } }));
     expect(closed).toEqual([4403]);
+    await client.dispose();
+  });
+
+  it.each([
+    ['role', { roles: [], plan: 'pro' }, 'pro'],
+    ['claim', { roles: ['auditor'], plan: 'free' }, 'auditor,free'],
+  ])('restarts a custom resolver if a ping changes a %s that no rule reads', async (_, changed, rights) => {
+    let claims: object = { roles: ['auditor'], plan: 'pro' };
+    const token = () => tokenOf({ sub: 'ada', ...claims });
+    const { client, renew, pongs, closed } = connect(async () => bearer(await token()), 1);
+    const events = client.iterate({ query: 'subscription { rights }' });
+    expect((await events.next()).value).toMatchObject({ data: { rights: 'auditor,pro' } });
+    renew(await tokenOf({ sub: 'ada', ...claims, exp: inSeconds(900), jti: 'second' }));
+    await eventually('a mere renewal is accepted', () => pongs.length === 1);
+
+    claims = changed;
+    renew(await token());
+
+    await eventually('the ping has an answer', () => pongs.length + closed.length === 2);
+    expect(closed).toEqual([4403]);
+    expect((await events.next()).value).toMatchObject({ data: { rights } });
+    await client.dispose();
+  });
+
+  it('stays open if a ping changes a claim that neither a rule nor a resolver can read', async () => {
+    const { client, renew, pongs, closed } = connect(async () => bearer(await tokenOf({ sub: 'ada', plan: 'pro' })));
+    await client.iterate(watch('plain')).next();
+
+    renew(await tokenOf({ sub: 'ada', plan: 'free' }));
+
+    await eventually('the ping has an answer', () => pongs.length + closed.length === 1);
+    expect(closed).toEqual([]);
     await client.dispose();
   });
 
