@@ -26,6 +26,8 @@ declare module 'graphql' {
     maySkip?: boolean | undefined;
     /** True if this mutation's checks run on what the replica knows, so that a replica without Redis accepts it. */
     merges?: boolean | undefined;
+    /** True if a dry run may call this mutation's server resolver, which then must test `context.isDryRun`. */
+    allowsDryRun?: boolean | undefined;
   }
 }
 

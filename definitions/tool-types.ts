@@ -118,7 +118,7 @@ export interface OperationContext {
     readonly isAdmin: boolean;
     readonly claims: ValueObject;
   };
-  /** True if the admin only tries the operation. Nothing will be stored, so send no mail and charge no card. */
+  /** True if the admin only tries a mutation with `allowsDryRun`. Nothing will be stored, so charge no card. */
   readonly isDryRun: boolean;
 }
 

@@ -17,7 +17,9 @@ import { eventually } from '../servers/wait.ts';
 import { send } from './trials.ts';
 
 async function openShop(...more: [Record<string, string>?, Parameters<typeof openSite>[2]?]) {
-  const [delivered, mails]: [string[], boolean[]] = [[], []];
+  const delivered: string[] = [];
+  const mails: boolean[] = [];
+  const charges: string[] = [];
   const mine = signedIn({ owner: { eq: claim('sub') } });
   const orders = collection(
     'Purchase',
@@ -42,11 +44,14 @@ async function openShop(...more: [Record<string, string>?, Parameters<typeof ope
         }),
       },
       extend(builder) {
-        builder.mutationField('mail', (t) => t.int({ resolve: (_, __, { isDryRun }) => mails.push(isDryRun) }));
+        builder.mutationFields((t) => ({
+          mail: t.int({ extensions: { allowsDryRun: true }, resolve: (_, __, { isDryRun }) => mails.push(isDryRun) }),
+          charge: t.int({ resolve: () => charges.push('card') }),
+        }));
       },
     },
   );
-  return { ...(await openSite(definitions, ...more)), delivered, mails };
+  return { ...(await openSite(definitions, ...more)), delivered, mails, charges };
 }
 
 const order = (id: string, fields = 'code: "A"') =>
@@ -84,6 +89,47 @@ describe('a dry run', () => {
       codes.push(errors?.[0]?.extensions.code);
     }
     expect(codes).toEqual(['NOT_UNIQUE', 'BAD_CODE', 'DOCUMENT_NOT_FOUND']);
+  });
+
+  it('calls no server resolver of a mutation that has not allowed it', async () => {
+    const shop = await openShop();
+
+    for (const extensions of [asAnn, { dryRun: true }]) {
+      const { errors } = await send(shop, admin, 'mutation { charge }', extensions);
+      const message = expect.stringMatching(/Mutation\.charge .*allowsDryRun: true/);
+      expect(errors).toMatchObject([{ message, extensions: { code: 'BAD_USER_INPUT' } }]);
+    }
+
+    expect(shop.charges).toEqual([]);
+    expect(await shop.run('mutation { charge }')).toEqual({ charge: 1 });
+  });
+
+  it('needs that permission for each field of a namespace, but not for a guarded shared resolver', async () => {
+    const called: string[] = [];
+    const allowed = { allowsDryRun: true };
+    const definitions = defineCollections(
+      { notes: collection('Note', { text: string() }) },
+      {
+        typeDefs: `directive @checked on FIELD_DEFINITION
+          type BillingMutations { quote: Int, charge: Int }
+          extend type Mutation { billing: BillingMutations, count: Int @checked }`,
+        directives: { checked: (resolve) => resolve },
+        resolvers: { Mutation: { count: () => 7 } },
+        serverResolvers: {
+          Mutation: { billing: { resolve: () => ({}), extensions: allowed } },
+          BillingMutations: {
+            quote: { resolve: () => called.push('quote'), extensions: allowed },
+            charge: () => called.push('charge'),
+          },
+        },
+      },
+    );
+    const site = await openSite(definitions);
+    const tried = (fields: string) => send(site, admin, `mutation { ${fields} }`, { dryRun: true });
+
+    expect((await tried('count billing { quote }')).data).toEqual({ count: 7, billing: { quote: 1 } });
+    expect((await tried('billing { charge }')).errors).toMatchObject([{ path: ['billing', 'charge'] }]);
+    expect(called).toEqual(['quote']);
   });
 
   it('is known to custom resolvers, ends no session, and keeps no file', async () => {
