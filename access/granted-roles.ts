@@ -1,5 +1,5 @@
 /** Finds the roles that documents give a user, by the option `roles`. */
-import type { RolesDefinition } from '../definitions/definitions.ts';
+import type { Definitions, RolesDefinition } from '../definitions/definitions.ts';
 import { queriedPath } from '../definitions/field-comparison.ts';
 import { readStored } from '../definitions/kinds.ts';
 import { hasItems } from '../definitions/values.ts';
@@ -8,13 +8,14 @@ import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { awaitsRemoval } from './pending-removals.ts';
 import type { Principal } from './principal.ts';
 
 /** The principal with the roles of its token and of the reader's documents. The same object if it has just these. */
-export function withGrantedRoles(definition: RolesDefinition, reader: DocumentReader, principal: Principal): Principal {
+export function withGrantedRoles(definitions: Definitions, reader: DocumentReader, principal: Principal): Principal {
   const { subject, roles: former, tokenRoles = former } = principal;
   if (subject === undefined) return principal;
-  const granted = new Set(grantedRoles(definition, reader, subject)).difference(new Set(tokenRoles));
+  const granted = new Set(grantedRoles(definitions, reader, subject)).difference(new Set(tokenRoles));
   // Hashes of the list name caches, so all replicas must give it one order.
   const roles = [...tokenRoles, ...[...granted].sort()];
   const isSame = roles.length === former.length && roles.every((role, place) => role === former[place]);
@@ -33,15 +34,21 @@ export const filterOfSubject = (definition: RolesDefinition, subject: string): F
   value: subject,
 });
 
-function* grantedRoles(definition: RolesDefinition, reader: DocumentReader, subject: string): Generator<string> {
-  const ofSubject = filterOfSubject(definition, subject);
-  for (const documents of matching(reader, definition.collection, ofSubject))
+function* grantedRoles(definitions: Definitions, reader: DocumentReader, subject: string): Generator<string> {
+  const { roles } = definitions;
+  if (roles === undefined) return;
+  for (const documents of matching(reader, roles.collection, filterOfSubject(roles, subject)))
     for (const document of documents)
-      for (const role of namedRoles(definition, document)) {
-        // As in a rule, a merge must not join one creator's subject with another's role (R1, R2).
-        const filter: Filter = { kind: 'and', filters: [ofSubject, filterOfRole(definition, role)] };
-        if (compileFilter({ kind: 'certain', filter })(document)) yield role;
-      }
+      if (!awaitsRemoval(reader, definitions, document)) yield* certainRoles(roles, document, subject);
+}
+
+/** As in a rule, a merge must not join one creator's subject with another's role (R1, R2). */
+function certainRoles(definition: RolesDefinition, document: StoredDocument, subject: string): readonly string[] {
+  const ofSubject = filterOfSubject(definition, subject);
+  return namedRoles(definition, document).filter((role) => {
+    const filter: Filter = { kind: 'and', filters: [ofSubject, filterOfRole(definition, role)] };
+    return compileFilter({ kind: 'certain', filter })(document);
+  });
 }
 
 /** A stored value that does not fit the field gives no role, just as the API does not show it. */

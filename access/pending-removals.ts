@@ -6,8 +6,9 @@
  */
 import { removalLimits } from '../common/limits/jobs.ts';
 import type { DefinedCollections, Dependents } from '../definitions/definitions.ts';
+import { ownersOf } from '../definitions/owners.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
-import type { DocumentName } from '../replica/crdt/delta.ts';
+import { type DocumentName, keyOf } from '../replica/crdt/delta.ts';
 import { documentValue } from '../replica/crdt/document.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import { cascadeId } from '../replica/hub-records/pending-cascades.ts';
@@ -31,6 +32,20 @@ export function pendingRemovalsIn(reader: Pick<DocumentReader, 'all'>): readonly
     const { collection, id, hidden } = documentValue(state);
     return { collection: String(collection), id: String(id), hidden: Array.isArray(hidden) ? hidden.map(String) : [] };
   });
+}
+
+/** Whether the job will remove a document, because a chain of owners leads from it to a removed one. */
+export function awaitsRemoval(reader: DocumentReader, { collections }: DefinedCollections, document: StoredDocument) {
+  if (reader.count(pendingRemovalsCollection) === 0) return false;
+  // The loop also visits the entries that it adds, and a cycle of references adds none.
+  const reached = new Map([[keyOf(document), document]]);
+  for (const dependent of reached.values())
+    for (const owner of ownersOf(collections, dependent)) {
+      if (reader.get(pendingRemovalsCollection, cascadeId(owner)) !== undefined) return true;
+      const stored = reader.get(owner.collection, owner.id);
+      if (stored !== undefined) reached.set(keyOf(owner), stored);
+    }
+  return false;
 }
 
 export function notePending(writer: DocumentWriter, { collection, id, hidden }: PendingRemoval): void {

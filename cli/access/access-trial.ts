@@ -50,8 +50,7 @@ export interface Verdict {
 
 /** Judges as the server does for `viewAs`. @throws {TypeMismatchError} the action cannot be done */
 export function verdictOn(asked: Trial, definitions: Definitions, documents: SampleDocuments): Verdict {
-  const { roles } = definitions;
-  const trial = roles ? { ...asked, principal: withGrantedRoles(roles, documents, asked.principal) } : asked;
+  const trial = { ...asked, principal: withGrantedRoles(definitions, documents, asked.principal) };
   const { principal, collection, id, action } = trial;
   const rights = rightsByRules(definitions)({ ...principal, viewed: 'explained' });
   const refusal = refusalOf(trial, rights, definitions, documents);

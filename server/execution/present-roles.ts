@@ -7,6 +7,7 @@
  * client connects again, as with a renewed token.
  */
 import { filterOfSubject, subjectOf, withGrantedRoles } from '../../access/granted-roles.ts';
+import { pendingRemovalsCollection } from '../../access/pending-removals.ts';
 import type { Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, TransactionConflictError } from '../../common/errors.ts';
 import type { Definitions, RolesDefinition } from '../../definitions/definitions.ts';
@@ -45,14 +46,14 @@ const onlyOfTokens: PresentRoles = {
   hold: () => undefined,
 };
 
-export const presentRoles = ({ roles }: Definitions, replica: Replica): PresentRoles =>
-  roles === undefined ? onlyOfTokens : new RolesOfDocuments(roles, replica);
+export const presentRoles = (definitions: Definitions, replica: Replica): PresentRoles =>
+  definitions.roles === undefined ? onlyOfTokens : new RolesOfDocuments(definitions, definitions.roles, replica);
 
 /** A11. Refuses a transaction whose sender's roles change before its commit. A device then sends it again. */
-export function requireRoles({ roles }: Definitions, transaction: Transaction, principal: Principal): void {
-  if (roles === undefined || principal.subject === undefined) return;
+export function requireRoles(definitions: Definitions, transaction: Transaction, principal: Principal): void {
+  if (definitions.roles === undefined || principal.subject === undefined) return;
   transaction.verify((reader) => {
-    if (withGrantedRoles(roles, reader, principal) === principal) return done(undefined);
+    if (withGrantedRoles(definitions, reader, principal) === principal) return done(undefined);
     throw new TransactionConflictError('your roles have changed meanwhile: send the operation again');
   });
 }
@@ -63,6 +64,7 @@ interface Holder {
 }
 
 class RolesOfDocuments implements PresentRoles {
+  readonly #definitions: Definitions;
   readonly #definition: RolesDefinition;
   readonly #replica: Replica;
   readonly #holdersBySubject = new Map<string, Set<Holder>>();
@@ -70,14 +72,15 @@ class RolesOfDocuments implements PresentRoles {
   #watch: Disposable | undefined;
   #wasReady = false;
 
-  constructor(definition: RolesDefinition, replica: Replica) {
+  constructor(definitions: Definitions, definition: RolesDefinition, replica: Replica) {
+    this.#definitions = definitions;
     this.#definition = definition;
     this.#replica = replica;
   }
 
   of(principal: Principal): Principal {
     return this.#canLookUp(principal)
-      ? withGrantedRoles(this.#definition, this.#replica.watches.reader, principal)
+      ? withGrantedRoles(this.#definitions, this.#replica.watches.reader, principal)
       : principal;
   }
 
@@ -85,7 +88,7 @@ class RolesOfDocuments implements PresentRoles {
     if (!this.#canLookUp(principal)) return principal;
     const transaction = this.#replica.begin();
     try {
-      return withGrantedRoles(this.#definition, transaction.reader, principal);
+      return withGrantedRoles(this.#definitions, transaction.reader, principal);
     } finally {
       transaction.close();
     }
@@ -109,7 +112,8 @@ class RolesOfDocuments implements PresentRoles {
     if (subject === undefined) return undefined;
     const holder = { principal, changed };
     this.#holdersBySubject.getOrInsertComputed(subject, () => new Set()).add(holder);
-    this.#watch ??= watch(this.#replica, [this.#definition.collection], (changes) => this.#judge(changes));
+    const collections = [this.#definition.collection, pendingRemovalsCollection];
+    this.#watch ??= watch(this.#replica, collections, (changes) => this.#judge(changes));
     return { [Symbol.dispose]: () => this.#release(subject, holder) };
   }
 
@@ -132,18 +136,22 @@ class RolesOfDocuments implements PresentRoles {
 
   /** @param changes undefined if anything may have changed */
   #judge(changes: readonly DocumentChange[] | undefined): void {
-    const subjects = changes
-      ?.flatMap(({ before, after }) => [before, after])
-      .flatMap((document) => (document && subjectOf(this.#definition, document)) ?? []);
     const { reader } = this.#replica.watches;
-    for (const subject of new Set(subjects ?? this.#holdersBySubject.keys())) {
+    for (const subject of new Set(this.#subjectsOf(changes) ?? this.#holdersBySubject.keys())) {
       const holders = this.#holdersBySubject.get(subject) ?? new Set<Holder>();
       for (const holder of holders) {
-        if (withGrantedRoles(this.#definition, reader, holder.principal) === holder.principal) continue;
+        if (withGrantedRoles(this.#definitions, reader, holder.principal) === holder.principal) continue;
         holders.delete(holder);
         holder.changed();
       }
     }
+  }
+
+  /** Undefined if anybody may be concerned, as by a pending removal. */
+  #subjectsOf(changes: readonly DocumentChange[] | undefined): readonly string[] | undefined {
+    const documents = changes?.flatMap(({ before, after }) => [before ?? [], after ?? []].flat());
+    if (documents?.some(({ collection }) => collection === pendingRemovalsCollection)) return undefined;
+    return documents?.flatMap((document) => subjectOf(this.#definition, document) ?? []);
   }
 
   #release(subject: string, holder: Holder): void {

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { pendingRemovalsCollection } from '../../../access/pending-removals.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { removalLimits } from '../../../common/limits/jobs.ts';
-import { defineCollections, sink } from '../../../definitions/language.ts';
+import { collection, defineCollections, reference, sink, string } from '../../../definitions/language.ts';
 import { createTestSite, type TestUser } from '../../../testing/testing.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { startRedis } from '../../servers/redis.ts';
@@ -100,6 +100,35 @@ it('a busy author closes their account, and then their team goes without a chang
   expect(app.stored('notes')).toBeGreaterThan(0);
   await finished();
   expect(app.stored('notes')).toBe(0);
+});
+
+it('a document that awaits its removal gives no role, however far it is from the deleted team', async () => {
+  allowLoggedError(stoppedJob);
+  const owned = { onRemove: 'removeDependents' } as const;
+  const leads = collection(
+    'Lead',
+    { note: reference('notes', owned), user: string(), role: string() },
+    { beforeCommit: ({ after }) => (after === undefined ? { code: 'HELD', message: stoppedJob } : undefined) },
+  );
+  const roles = { collection: 'leads', subject: 'user', role: 'role' } as const;
+  const { app, owner, organizationId } = await openTeam(defineCollections({ ...busyCollections(), leads }, { roles }));
+  await app.fill('notes', tooMany, (place) => ({ _id: `n${place}`, organization: organizationId }));
+  await app.fill('notes', 1, () => ({ _id: 'other', organization: 'another team' }));
+  await app.fill('leads', 1, () => ({ _id: 'doomed', note: 'n0', user: 'bob', role: 'approver' }));
+  await app.fill('leads', 1, () => ({ _id: 'kept', note: 'other', user: 'bob', role: 'reader' }));
+  const bob = app.site.user('bob');
+  const query = '{ viewer { roles } }';
+  let watched: unknown;
+  (await bob.device()).client.watch(query, {}, ({ data }) => {
+    watched = data;
+  });
+  await expect.poll(() => watched).toEqual({ viewer: { roles: ['approver', 'reader'] } });
+
+  await owner.call(app, 'organization/delete', { organizationId });
+
+  expect((await bob.execute(query)).data).toEqual({ viewer: { roles: ['reader'] } });
+  await expect.poll(() => watched).toEqual({ viewer: { roles: ['reader'] } });
+  expect(app.stored('leads')).toBe(2);
 });
 
 it('long chains and cycles of dependents go, and a sink with a role learns of each removal', async () => {
