@@ -2,10 +2,10 @@
  * Starts the site's plugins in a Yoga server of their own. It has no port: each operation of each transport passes
  * through its hooks, and its engine is our execution. docs/guide/plugins.md
  */
-import { createRequire } from 'node:module';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { composeInstrumentation, createYoga, type GraphQLParams, getInstrumented, type Plugin } from 'graphql-yoga';
 import type { Logger } from '../../common/logger.ts';
+import { checkOneGraphql } from './graphql-copies.ts';
 import { type Guarding, guarded } from './guarded-plugin.ts';
 import { contextsWith, pluginLog } from './log.ts';
 import type { Outcome, Passage, PluginContext } from './passage.ts';
@@ -22,6 +22,7 @@ export class Plugins {
 
   /** @throws {DefinitionError} a plugin fails, or asks for what the server cannot do */
   constructor(given: readonly unknown[], schema: GraphQLSchema, logger: Logger) {
+    checkOneGraphql();
     const all = new Set<Plugin>();
     const marksOf: Guarding['marksOf'] = (context) => this.#passageOf(context).marks;
     const log = pluginLog(logger);
@@ -48,7 +49,6 @@ export class Plugins {
     );
     this.list = ordered.filter((plugin) => all.has(plugin));
     this.#instrumentation = composeInstrumentation(this.list.flatMap(({ instrumentation }) => instrumentation ?? []));
-    warnOfCopies(logger);
   }
 
   get fetchAPI() {
@@ -109,16 +109,4 @@ export class Plugins {
     if (passage !== undefined) return passage;
     throw new Error('a plugin runs an operation by getEnveloped, without a caller: send it to /graphql instead');
   }
-}
-
-/** graphql-js takes the types of another copy for no types at all, so a rule may let everything pass. */
-function warnOfCopies(logger: Logger): void {
-  const require = createRequire(import.meta.url);
-  // The cache lacks what is loaded as an ES module, such as our own version 17.
-  const folders = [require.resolve('graphql'), ...Object.keys(require.cache)].flatMap(
-    (path) => /^.*node_modules[\\/]graphql(?=[\\/])/.exec(path) ?? [],
-  );
-  const copies = [...new Set(folders)];
-  if (copies.length > 1)
-    logger.warn({ copies }, 'several copies of graphql are loaded, so plugins may misread the schema: run npm dedupe');
 }

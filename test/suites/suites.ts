@@ -30,6 +30,8 @@ const signsOfIsolation = [
   /\bvi\.(?!(?:fn|waitFor|spyOn|restoreAllMocks|stubEnv|unstubAllEnvs|stubGlobal|unstubAllGlobals|mocked)\b)/,
   /\bprocess\.(?:chdir|seteuid|memoryUsage|cpuUsage)\b/,
   /^\s*(?:globalThis\.|addRxPlugin\(RxDBDevMode|import '[^']+\/auto')/m,
+  // No server with plugins starts in a process that has loaded a second copy of graphql.
+  /\bfunction (?:loadRelease|loadOtherGraphql)\(/,
 ];
 
 const signOfChance = /\/seed\.ts'|'fast-check'/;

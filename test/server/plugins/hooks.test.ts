@@ -1,9 +1,7 @@
 /** What hooks may do, and that nothing of it reaches another caller. */
-import { createRequire, Module } from 'node:module';
-import { dirname } from 'node:path';
 import { execute, GraphQLError, GraphQLSchema, isObjectType, parse, type ValidationContext } from 'graphql';
 import { isAsyncIterable } from 'graphql-yoga';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { operationLimits } from '../../../common/limits/operations.ts';
 import { socketLimits } from '../../../common/limits/sockets.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -331,18 +329,6 @@ describe('A plugin', () => {
     await user.ask({ query, variables: 1 });
 
     expect(lines).toEqual([...ofOperation, ...ofOperation, ['request', {}]]);
-  });
-
-  it('that brings another copy of graphql gets a warning', async () => {
-    const { cache } = createRequire(import.meta.url);
-    const copy = '/app/node_modules/plugin/node_modules/graphql/index.js';
-    cache[copy] = new Module(copy);
-    onTestFinished(() => void delete cache[copy]);
-    const warn = vi.fn();
-
-    await using _ = await openSite([{}], { logger: { info() {}, warn, error() {} } });
-
-    expect(warn).toHaveBeenCalledWith({ copies: [expect.any(String), dirname(copy)] }, expect.any(String));
   });
 
   it('adds plugins, measures each step, and is disposed of', async () => {
