@@ -78,6 +78,17 @@ it('The table follows creations, updates, removals and erasures', async () => {
   await shows('a|Roof');
 });
 
+it('An int64 arrives with all its digits', async () => {
+  await postgres.sql('alter table issues add column bytes bigint');
+  const withBytes = definitions.replace(' int,', ' int, int64,').replace('points: int()', 'bytes: int64()');
+  await using site = await openSite('int64', withBytes);
+
+  await site.upsert({ _id: 'a', bytes: '9007199254740993' });
+
+  await shows('a|9007199254740993', 'select _id, bytes from issues');
+  await postgres.sql('alter table issues drop column bytes');
+});
+
 it('Repeated events bring back neither an old value nor a removed row', async () => {
   await using site = await openSite();
   await site.upsert({ _id: 'a', title: 'old' }, { _id: 'b', title: 'removed' });
