@@ -3,7 +3,7 @@
  * seen each other.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { emptyCounter, floatValue } from '../../../replica/crdt/counter.ts';
 import type { Floor, WireOperation } from '../../../replica/crdt/delta.ts';
 import {
@@ -16,6 +16,7 @@ import {
   updatedAt,
   valueAt,
 } from '../../../replica/crdt/document.ts';
+import { MapNode } from '../../../replica/crdt/map-node.ts';
 import { shownType } from '../../../replica/crdt/node.ts';
 import type { Dot, Writer } from '../../../replica/crdt/version.ts';
 import { type Json, jsonFromValue } from '../../../replica/values/json.ts';
@@ -353,12 +354,19 @@ describe('states', () => {
 });
 
 it('are not copied for each key that a transaction writes into one map', () => {
-  const began = performance.now();
-  const { state } = nothing.by('Ann', 1, (pen) => {
-    for (let index = 0; index < 30_000; index++) pen.set(`friends.f${index}`, index);
-  });
-  expect(state && valueAt(state, ['friends', 'f29999'])).toBe(29_999);
-  // Copies would put 450 million keys into maps, which takes half a minute. Without them it takes a
-  // fraction of a second.
-  expect(performance.now() - began).toBeLessThan(10_000);
+  using copy = vi.spyOn(MapNode.prototype, 'copy');
+  const friends = nothing.by('Ann', 1, (pen) => pen.set('friends.first', 0));
+  function copiesFor(keys: number): number {
+    copy.mockClear();
+    const { state } = friends.by('Ann', 2, (pen) => {
+      for (let index = 1; index <= keys; index++) pen.set(`friends.f${index}`, index);
+    });
+    expect(state && valueAt(state, ['friends', `f${keys}`])).toBe(keys);
+    return copy.mock.calls.length;
+  }
+
+  const forFew = copiesFor(10);
+
+  expect(forFew).toBeGreaterThan(0);
+  expect(copiesFor(1_000)).toBe(forFew);
 });
