@@ -75,9 +75,8 @@ export class ResumableHandler {
   }
 
   /**
-   * The answer is the same for an unknown attachment and for a hidden one.
-   *
-   * Known limit: no read rule applies, so anybody who may upload and knows a file's id learns when it was erased.
+   * The answer is the same for an unknown attachment and for a hidden one. No read rule can apply to an erased file,
+   * whose documents are gone, and the refusal of a stale copy would tell any uploader the same.
    */
   #answerErasure(response: ServerResponse, attachment: string): void {
     using view = this.#options.replica.read();
