@@ -11,12 +11,18 @@ import {
 } from '../../resolvers/undo/undo.ts';
 import type { Builder } from '../builder/builder.ts';
 
+const formerId = {
+  description: 'The `_id`.',
+  deprecationReason: 'Use `documentId`: a normalizing cache merges objects with the same `id`.',
+};
+
 export function addUndo(builder: Builder): void {
   const skip = builder.objectRef<UndoResult['skipped'][number]>('UndoSkip').implement({
     description: 'What an undo left alone.',
     fields: (t) => ({
       collection: t.exposeString('collection', { description: 'Its name.' }),
-      id: t.exposeID('id', { description: 'The `_id`.' }),
+      documentId: t.exposeID('id', { description: 'The `_id`.' }),
+      id: t.exposeID('id', formerId),
       path: t.exposeString('path', { nullable: true, description: 'Null for the whole document.' }),
       reason: t.exposeString('reason', { description: 'Such as `WRITTEN_SINCE`.' }),
     }),
@@ -43,7 +49,8 @@ export function addUndo(builder: Builder): void {
     description: 'A document that an undo would write.',
     fields: (t) => ({
       collection: t.exposeString('collection', { description: 'Its name.' }),
-      id: t.exposeID('id', { description: 'The `_id`.' }),
+      documentId: t.exposeID('id', { description: 'The `_id`.' }),
+      id: t.exposeID('id', formerId),
       before: t.field({ type: 'JSON', nullable: true, description: 'As it is now.', resolve: ({ before }) => before }),
       after: t.field({ type: 'JSON', nullable: true, description: 'After the undo.', resolve: ({ after }) => after }),
     }),
