@@ -9,6 +9,7 @@ import type { Logger } from '../../common/logger.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Leases } from '../../replica/log/leases.ts';
 import { withinTime } from '../traffic/within-time.ts';
+import { isPassing } from './tools.ts';
 import { untilAborted, wait } from './waiting.ts';
 
 export interface LeaseOptions {
@@ -49,7 +50,9 @@ async function hold({ logger }: LeaseOptions, name: string, work: Work, tenure: 
   if (stop.aborted) end();
   const { signal } = tenure;
   const working = (async () => (signal.aborted ? undefined : await work(signal)))().catch((err: unknown) => {
-    if (!signal.aborted) logger.error({ err, job: name }, 'a job has failed, and starts again');
+    // An outage or a lost race is no fault of the server: the next attempt takes up the same work.
+    if (!signal.aborted)
+      logger[isPassing(err) ? 'warn' : 'error']({ err, job: name }, 'a job has failed, and starts again');
   });
   await untilAborted(working, signal).catch(() => withinTime(working, jobLimits.jobStopMilliseconds));
   stop.removeEventListener('abort', end);
