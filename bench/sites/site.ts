@@ -19,10 +19,11 @@ export const setUp =
   'Hub and spoke are one process each, with an embedded log, and a TCP proxy on loopback lies between them.';
 
 const secret = 'only-for-measurements-32-characters';
+const spokeSecret = `${secret}-spokes`;
 const documentsAtOnce = 2_000;
 
 export const tokenOf = (shop: string): Promise<string> =>
-  signSpokeToken({ name: shop, kind: 'shop', claims: { shop } }, secret);
+  signSpokeToken({ name: shop, kind: 'shop', claims: { shop } }, spokeSecret);
 
 /** Its texts differ from those of other orders, or compression would flatter the bytes. */
 export function orderOf(index: number, shop = 's0', version = 0): object {
@@ -44,7 +45,7 @@ export class Site implements AsyncDisposable {
 
   /** A hub with these shops, at all of which `clerk` works. */
   static async hub({ compiled }: Bench, shops: readonly string[] = ['s0']): Promise<Site> {
-    const hub = await new Site(compiled, {}).#ready();
+    const hub = await new Site(compiled, { SPOKE_SECRET: spokeSecret }).#ready();
     await hub.upsert('shops', shops.length, (index) => ({ _id: shops[index], clerk: 'clerk' }));
     return hub;
   }

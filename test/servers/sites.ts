@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { ValueObject } from '../../replica/values/value.ts';
 import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
 import type { System } from '../../server/system.ts';
+import { spokeSecret } from '../server/identity/tokens.ts';
 import { type Proxy as FailingProxy, startProxy } from './proxy.ts';
 import { type EmbeddedServer, type Environment, listenServer } from './tideline.ts';
 
@@ -53,11 +54,12 @@ export const claimsOf = (spoke: string): ValueObject => ({ store: spoke.replace(
 
 /** Its definitions are `shopDefinitions`, unless COLLECTIONS names others. */
 export async function openHub(options: SiteOptions = {}): Promise<HubSite> {
-  const environment: Environment = { COLLECTIONS: shopDefinitions, ...options.environment };
+  const secret = options.environment?.JWT_SECRET && { SPOKE_SECRET: spokeSecret };
+  const environment: Environment = { COLLECTIONS: shopDefinitions, ...secret, ...options.environment };
   const hub = await openSite({ ...options, environment }, true);
   const inherited = Object.entries(environment).filter(([name]) => /^(?:COLLECTIONS|JWT_.*|ADMIN_SECRET)$/.test(name));
   const tokenOf: HubSite['tokenOf'] = (name, { kind = 'shop', claims = claimsOf(name) } = {}) =>
-    signSpokeToken({ name, kind, claims }, environment.SPOKE_SECRET ?? environment.JWT_SECRET);
+    signSpokeToken({ name, kind, claims }, environment.SPOKE_SECRET || environment.JWT_SECRET);
   const openSpoke: HubSite['openSpoke'] = async (name, given = {}) => {
     const link = await startProxy({ port: Number(new URL((hub.replicas[given.at ?? 0] ?? hub).url).port) });
     const linking = { HUB_URL: `http://127.0.0.1:${link.port}`, HUB_TOKEN: await tokenOf(name, given) };

@@ -8,6 +8,7 @@ import type { Authenticate } from '../../server/identity/settings.ts';
 import type { System } from '../../server/system.ts';
 import { HeapWatch } from '../../server/telemetry/heap-watch.ts';
 import type { Tideline } from '../../server/tideline.ts';
+import { spokeSecret } from '../server/identity/tokens.ts';
 import { clientOf, type EmbeddedServer, type Environment } from '../servers/tideline.ts';
 import type { Sizes } from '../simulation/sizes.ts';
 import { root } from '../tidy/source-files.ts';
@@ -42,6 +43,10 @@ export const changed = (former: Deployment, change: Deployment): Deployment => (
   settings: { ...former.settings, ...change.settings },
   system: { ...former.system, ...change.system },
 });
+
+/** Any site may become a hub, and its spokes inherit its JWT_SECRET, which therefore must not sign their tokens. */
+export const withSpokeSecret = (settings: Environment = {}): Environment =>
+  settings.JWT_SECRET && !settings.HUB_TOKEN ? { SPOKE_SECRET: spokeSecret, ...settings } : settings;
 
 export interface LogLine {
   readonly level: keyof Logger;
@@ -150,7 +155,7 @@ export class WorldServer extends Host implements EmbeddedServer {
     const environment = {
       REPLICA_ID: this.name,
       ...(lineToHub && { HUB_URL: network.entrance(lineToHub, process) }),
-      ...settings,
+      ...withSpokeSecret(settings),
       DATA_DIR: dataFolder,
       REDIS_URL: 'redis://127.0.0.1',
     };

@@ -5,7 +5,7 @@ import { emptyRedis } from '../simulation/redis.ts';
 import { type Backup, backUp, erasuresOf, restoreTo } from './backup.ts';
 import type { Destination, Line } from './network/line.ts';
 import { SiteRedis } from './redis.ts';
-import { changed, type Deployment, WorldServer } from './server.ts';
+import { changed, type Deployment, WorldServer, withSpokeSecret } from './server.ts';
 import type { Surroundings } from './surroundings.ts';
 
 export interface SiteOptions extends Deployment {
@@ -75,7 +75,7 @@ export class Site implements AsyncDisposable {
   async openSpoke(name: string, { kind, claims = {}, to = this.replicas, ...options }: SpokeOptions): Promise<Spoke> {
     const { collections, settings = {} } = this.#deployment;
     const inherited = Object.entries(settings).filter(([key]) => /^(?:COLLECTIONS|JWT_.*|ADMIN_SECRET)$/.test(key));
-    const token = await signSpokeToken({ name, kind, claims }, settings.SPOKE_SECRET ?? settings.JWT_SECRET);
+    const token = await signSpokeToken({ name, kind, claims }, withSpokeSecret(settings).SPOKE_SECRET);
     const line = this.#world.network.openLine(`${name}.link`);
     line.leadTo(...to);
     const linked = { collections, settings: { ...Object.fromEntries(inherited), HUB_TOKEN: token }, lineToHub: line };

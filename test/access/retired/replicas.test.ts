@@ -9,7 +9,7 @@ import { command as restore } from '../../../cli/commands/restore.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
-import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
+import { adminSecret, spokeSecret } from '../../server/identity/tokens.ts';
 import { openSite, type Site, user } from '../../server/sinks/site.ts';
 import { quickRetries } from '../../server/sites/shop.ts';
 import { startProxy } from '../../servers/proxy.ts';
@@ -27,7 +27,7 @@ async function sharedRedis() {
 }
 
 async function openSpoke(definitions: object, hubUrl: string): Promise<Site> {
-  const token = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, jwtSecret);
+  const token = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, spokeSecret);
   return await openSite(definitions, { HUB_URL: hubUrl, HUB_TOKEN: token }, { linkLimits: quickRetries });
 }
 

@@ -24,6 +24,7 @@ export interface Spoke {
 }
 
 export const secret = 'only for the chaos of linked sites';
+const spokeSecret = `${secret}, at the hub`;
 const variables = {
   JWT_SECRET: secret,
   ADMIN_SECRET: 'the-admin-of-the-chaos-of-linked-sites',
@@ -38,7 +39,7 @@ export class Company implements AsyncDisposable {
   #round = 0;
 
   static async open(): Promise<Company> {
-    const hub = await Site.open(variables, { names: ['hub-a', 'hub-b'] });
+    const hub = await Site.open({ ...variables, SPOKE_SECRET: spokeSecret }, { names: ['hub-a', 'hub-b'] });
     const [toEast, toWest] = await Promise.all([openLink(hub), openLink(hub)]);
     const east = await ReplicaProcess.open('east', await mkdtemp(join(tmpdir(), 'tideline-chaos-')), undefined);
     east.variables = await variablesOf('east', toEast);
@@ -113,5 +114,5 @@ async function openLink({ replicas }: Site): Promise<TcpProxy> {
 const variablesOf = async (shop: Shop, { port }: TcpProxy) => ({
   ...variables,
   HUB_URL: `http://127.0.0.1:${port}`,
-  HUB_TOKEN: await signSpokeToken({ name: shop, kind: 'shop', claims: { shop } }, secret),
+  HUB_TOKEN: await signSpokeToken({ name: shop, kind: 'shop', claims: { shop } }, spokeSecret),
 });

@@ -2,6 +2,8 @@
 import { type JWTPayload, SignJWT } from 'jose';
 
 export const jwtSecret = 'the secret that signs tokens in tests';
+/** Only a hub has it: a spoke that could sign its own token does not start. */
+export const spokeSecret = 'the secret that signs the tokens of spokes in tests';
 export const adminSecret = 'the-secret-of-the-operators-in-tests';
 
 /** A token signed with the shared secret; valid for an hour unless `exp` says otherwise. */

@@ -17,7 +17,7 @@ import { openSystem, type System } from '../../../server/system.ts';
 import { openTideline } from '../../../server/tideline.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { clientOf, type Environment } from '../../servers/tideline.ts';
-import { adminSecret, bearer, jwtSecret, tokenOf } from '../identity/tokens.ts';
+import { adminSecret, bearer, jwtSecret, spokeSecret, tokenOf } from '../identity/tokens.ts';
 
 export const sources = {
   notes: collection('Note', { text: string(), views: int64() }),
@@ -31,7 +31,8 @@ export const user = async (sub: string, ...roles: readonly string[]) => bearer(a
 export async function openSite(collections: object, variables: Environment = {}, system: Partial<System> = {}) {
   const folder = await temporaryFolder();
   onTestFinished(async () => await folder[Symbol.asyncDispose]());
-  const environment = { DATA_DIR: folder.path, ...identity, ...variables };
+  const ofHub = variables.HUB_URL === undefined && { SPOKE_SECRET: spokeSecret };
+  const environment = { DATA_DIR: folder.path, ...identity, ...ofHub, ...variables };
   const configuration = readConfiguration(environment, 'test', '/');
   const machine = { ...openSystem('silent'), environment, ...system };
   const tideline = await openTideline(configuration, checkDefinitions(collections), machine);

@@ -15,6 +15,7 @@ import { erasesHeader } from '../../../server/sites/hub-settings.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { type HubSite, openHub, type SpokeSite } from '../../servers/sites.ts';
+import { spokeSecret } from '../identity/tokens.ts';
 import {
   asAdmin,
   asUser,
@@ -73,9 +74,9 @@ describe('S22: a hub', () => {
     ["the admin's secret", async () => asAdmin.authorization, /^401 the token is not one of a spoke/],
     ["another hub's token", () => signed(store, 'the secret of some other hub, 32 long'), /^401 .* is not signed with/],
     ['a token without a signature', () => signed(store, undefined), /^401 the token is not signed with/],
-    ['an expired token', () => signed({ ...store, exp: 1 }, secrets.JWT_SECRET), /^401 .* has expired: make a new/],
-    ['a token without its claim', () => signed({}, secrets.JWT_SECRET), /^403 the token lacks the claim store/],
-    ['a kind that is not defined', () => signed(store, secrets.JWT_SECRET, 'ship'), /^403 .* have no spoke ship/],
+    ['an expired token', () => signed({ ...store, exp: 1 }, spokeSecret), /^401 .* has expired: make a new/],
+    ['a token without its claim', () => signed({}, spokeSecret), /^403 the token lacks the claim store/],
+    ['a kind that is not defined', () => signed(store, spokeSecret, 'ship'), /^403 .* have no spoke ship/],
   ])('refuses %s, and logs that once without the token', async (_, authorizationOf, refusal) => {
     const authorization = await authorizationOf();
 
@@ -122,7 +123,7 @@ describe('S22: a hub', () => {
   });
 
   it('is no spoke', async () => {
-    expect(await call(honest, await signed(store, secrets.JWT_SECRET))).toMatch(/^403 this site is a spoke/);
+    expect(await call(honest, await signed(store, spokeSecret))).toMatch(/^403 this site is a spoke/);
   });
 
   it('bounds the links of a replica, and how often one spoke connects', async () => {
@@ -255,7 +256,7 @@ it('a new site cannot link under a name that is in use, until the other has gone
 });
 
 it.each([
-  ['only JWT_SECRET', {}, 1],
+  ['only JWT_SECRET', { SPOKE_SECRET: '' }, 1],
   ['a SPOKE_SECRET', { SPOKE_SECRET: 'the secret of spokes, of 32 characters' }, 0],
 ])('S22: both ends warn at their start only if JWT_SECRET signs the token: a hub with %s', async (_, own, count) => {
   const [ofHub, ofSpoke] = [recordingLogger(), recordingLogger()];

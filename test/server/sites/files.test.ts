@@ -12,7 +12,7 @@ import { claimsOf } from '../../servers/sites.ts';
 import { person } from '../../uploads/people.ts';
 import type { Hub, Shop } from '../../world/hub.ts';
 import { pass, settled, shareWorld } from '../../world/present.ts';
-import { bearer, jwtSecret } from '../identity/tokens.ts';
+import { bearer, spokeSecret } from '../identity/tokens.ts';
 import {
   admin,
   countAt,
@@ -44,7 +44,7 @@ beforeAll(async () => {
 
 /** A request of a spoke to its hub. */
 async function askHub(spoke: string, path: string, method: string, headers = {}, body?: string) {
-  const token = await signSpokeToken({ name: spoke, kind: 'shop', claims: claimsOf(spoke) }, jwtSecret);
+  const token = await signSpokeToken({ name: spoke, kind: 'shop', claims: claimsOf(spoke) }, spokeSecret);
   const all = { ...bearer(token), ...headers };
   const response = await fetch(`${hub.url}/link/attachments${path}`, { method, headers: all, body: body ?? null });
   return [response.status, await response.text()] as const;

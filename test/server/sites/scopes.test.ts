@@ -21,6 +21,7 @@ import { freePort } from '../../servers/free-port.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { clientOf } from '../../servers/tideline.ts';
+import { spokeSecret } from '../identity/tokens.ts';
 import { asUser, errorsOf, idsAt, secrets } from './shop.ts';
 
 const inMyStore = signedIn({ store: { is: { manager: { eq: claim('sub') } } } });
@@ -37,8 +38,9 @@ async function openApplication(options: TidelineOptions) {
   const [dataDir, port] = [await mkdtemp(join(tmpdir(), 'tideline-linked-')), await freePort()];
   const publicUrl = `http://127.0.0.1:${port}/api`;
   const keys = { jwtSecret: secrets.JWT_SECRET, adminSecret: secrets.ADMIN_SECRET };
+  const ofHub = options.hubUrl === undefined && { spokeSecret };
   const open = (more: TidelineOptions) =>
-    createTideline({ dataDir, publicUrl, ...keys, logger: silentLogger, ...options, ...more });
+    createTideline({ dataDir, publicUrl, ...keys, ...ofHub, logger: silentLogger, ...options, ...more });
   let tideline: EmbeddedTideline = await open({});
   const server = createServer((request, response) => tideline.handler(request, response));
   server.on('upgrade', (request, socket, head) => tideline.upgrade(request, socket, head));
@@ -72,7 +74,7 @@ it('S1: a changed scope takes effect at a spoke that is connected', async () => 
     upsertDish(dish: { _id: "tea" }) { __typename }
   }`;
   expect([...(await errorsOf(hub, seeding)), ...(await errorsOf(hub, ordering('of-8', '8')))]).toEqual([]);
-  const hubToken = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, secrets.JWT_SECRET);
+  const hubToken = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, spokeSecret);
   const spoke = await openApplication({ collections, hubUrl: hub.url, hubToken });
   const [ada, bob] = [await asUser('ada'), await asUser('bob')];
   const shown = async () => [await idsAt(spoke, 'menu'), await idsAt(spoke, 'stores'), await idsAt(spoke, 'orders')];
@@ -101,7 +103,7 @@ it.each<[string, ScopeSource<typeof sources>]>([
   const collections = withScope({ stores: { read: true }, orders: { write: true } });
   const hub = await openApplication({ collections });
   await using link = await startProxy({ port: Number(new URL(hub.url).port) });
-  const hubToken = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, secrets.JWT_SECRET);
+  const hubToken = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, spokeSecret);
   const spoke = await openApplication({ collections, hubUrl: `http://127.0.0.1:${link.port}/api`, hubToken });
   link.cut();
   expect(await errorsOf(spoke, ordering('waiting', '7'))).toEqual([]);

@@ -8,6 +8,7 @@ import { claimsOf, shopDefinitions } from '../../servers/sites.ts';
 import { type Hub, openHub } from '../../world/hub.ts';
 import { pass, shareWorld } from '../../world/present.ts';
 import { World } from '../../world/world.ts';
+import { spokeSecret } from '../identity/tokens.ts';
 import * as files from './files.ts';
 import { asUser, endSessions, errorsOf, healthAt, idsAt, order, ordering, recordingLogger, secrets } from './shop.ts';
 import { openShops } from './world-shops.ts';
@@ -23,7 +24,7 @@ beforeAll(async () => {
 const unlinked = { ...secrets, COLLECTIONS: shopDefinitions };
 const linkedAs = async (name: string) => ({
   HUB_URL: hub.url,
-  HUB_TOKEN: await signSpokeToken({ name, kind: 'shop', claims: claimsOf(name) }, secrets.JWT_SECRET),
+  HUB_TOKEN: await signSpokeToken({ name, kind: 'shop', claims: claimsOf(name) }, spokeSecret),
 });
 const nowhere = () => World.present.network.openLine('unused').url;
 

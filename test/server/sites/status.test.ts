@@ -10,6 +10,7 @@ import type { TestServer } from '../../servers/tideline.ts';
 import { beginningMilliseconds } from '../../simulation/machine.ts';
 import { type Hub, openHub, type Shop } from '../../world/hub.ts';
 import { pass, settled, shareWorld } from '../../world/present.ts';
+import { spokeSecret } from '../identity/tokens.ts';
 import { admin, user } from '../sinks/site.ts';
 import { closed, metricsOf, ordering, replicaAt, run, writeInVain } from './watched.ts';
 
@@ -187,7 +188,7 @@ describe('refused writes', () => {
 it('names a revoked token at both sites, and leaves a forgotten spoke off the list although it keeps trying', async () => {
   allowLoggedError('the token of store-7 was revoked by endSessions');
   allowLoggedError('the hub refused the link');
-  const HUB_TOKEN = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, closed.JWT_SECRET);
+  const HUB_TOKEN = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, spokeSecret);
   await pass(1_000);
   await run(hub, 'mutation { endSessions(subject: "store-7") }');
   const revoked = expect.stringMatching(/the token of store-7 was revoked .* make a new HUB_TOKEN/);

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { beforeEach, expect, it } from 'vitest';
 import { claim, collection, defineCollections, feed, id, signedIn } from '../../../definitions/language.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
-import { jwtSecret } from '../../server/identity/tokens.ts';
+import { spokeSecret } from '../../server/identity/tokens.ts';
 import { user } from '../../server/sinks/site.ts';
 import { openSite, type Site } from '../../server/sinks/world-site.ts';
 import { openWorld, settled, until } from '../../world/present.ts';
@@ -54,7 +54,7 @@ it('names each erased document by the mark that it came with, also after a resta
 
 it('reaches the reader at a spoke', async () => {
   const hub = await openSite(cards);
-  const HUB_TOKEN = await signSpokeToken({ name: 'east', kind: 'shop', claims: {} }, jwtSecret);
+  const HUB_TOKEN = await signSpokeToken({ name: 'east', kind: 'shop', claims: {} }, spokeSecret);
   const spoke = await openSite(cards, { HUB_URL: hub.url, HUB_TOKEN });
   await give(hub, 'held', 'ada');
   await settled();
