@@ -345,7 +345,9 @@ export class DocumentUndo {
     if (!equalValues(valueIn(after), valueIn(present))) return false;
     const stored = this.#storedAt(path);
     if (this.#later) return !this.#later.isWritten(path) && sameNode(stored, nodeAt(this.#later.logged, path));
-    if (!isLive(after) || !sameNode(after, stored)) this.#doubts.push({ kind: 'assign', path });
+    // The later removal of a value that the transaction had taken, such as a former map's member, changes no entry.
+    const mayHideRemoval = !isLive(after) || typeOf(nodeAt(storedRoot(this.before), path)) === 'MAP';
+    if (mayHideRemoval || !sameNode(after, stored)) this.#doubts.push({ kind: 'assign', path });
     return true;
   }
 

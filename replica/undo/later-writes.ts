@@ -6,6 +6,7 @@ import { stampsInNode } from '../crdt/document.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { compareDots } from '../crdt/observed.ts';
+import type { Stamp } from '../crdt/stamp.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { isWhole } from '../erasure/tombstones.ts';
@@ -148,13 +149,25 @@ export class LaterWrites {
    * What a node held before the older writes that were concurrent with the version, if these have been undone since.
    */
   beforeUndoneRivals(path: Path): MaybeNode {
-    let oldest = this.#version;
-    for (const { root, isInverse } of this.#inEffectAt(path)) {
+    const [oldest] = this.#undoneOlderVersions(path).toSorted((a, b) => a.number - b.number);
+    return nodeAt(oldest?.stateBefore()?.root, path);
+  }
+
+  /** Tests whether an entry is that of an older write, which has been undone since the version replaced it. */
+  isUndoneEntry(path: Path): (stamp: Stamp) => boolean {
+    const tests = this.#undoneOlderVersions(path).map((undone) => ({
+      wasThere: isEntryOf(nodeAt(undone.stateBefore()?.root, path)),
+      isLeft: isEntryOf(nodeAt(undone.stateAfter()?.root, path)),
+    }));
+    return (stamp) => tests.some(({ wasThere, isLeft }) => isLeft(stamp) && !wasThere(stamp));
+  }
+
+  #undoneOlderVersions(path: Path): readonly DocumentVersion[] {
+    return this.#inEffectAt(path).flatMap(({ root, isInverse }) => {
       const [first] = (isInverse && this.#versions.ofTransaction(root)) || [];
-      const [rival] = first ? this.#versions.ofDocument(oldest, first.firstNumber + first.documents) : [];
-      if (rival?.transaction === root && rival.number < oldest.number) oldest = rival;
-    }
-    return oldest === this.#version ? undefined : nodeAt(oldest.stateBefore()?.root, path);
+      const [undone] = first ? this.#versions.ofDocument(this.#version, first.firstNumber + first.documents) : [];
+      return undone?.transaction === root && undone.number < this.#version.number ? [undone] : [];
+    });
   }
 
   /** Whether the document was removed. */

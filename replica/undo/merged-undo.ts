@@ -117,7 +117,8 @@ export class MergedUndo {
   /** The values that only the transaction has replaced. Without it, they would be in the conflict. */
   #unseenValues(path: Path, nodes: Nodes) {
     const isSeen = this.#isSeen(path, nodes);
-    const unseen = replacedValues(nodes).filter(({ stamp }) => !isSeen(stamp));
+    const isUndone = this.#later?.isUndoneEntry(path);
+    const unseen = replacedValues(nodes).filter(({ stamp }) => !isUndone?.(stamp) && !isSeen(stamp));
     if (unseen.length === 0 || isDisputed(nodes.before) || !this.#later?.isMigrated(path)) return unseen;
     const migrated = nodeAt(this.#migrated, path)?.registers[0];
     return migrated ? unseen.map(({ stamp }) => ({ stamp, value: migrated.value })) : unseen;

@@ -182,6 +182,28 @@ it("H35: a member's offline reset that had seen the mistake takes its opposite, 
   for (const { bob } of [near, far]) expect(await bob.read('tasks', 't', token)).toMatchObject({ votes: 2 });
 });
 
+it.for(Object.entries(layouts))(
+  'undoing a write at %s brings back no mistake that was undone meanwhile',
+  async ([at, open]) => {
+    const { near, far, link } = await open();
+    await near.bob.did(sale('o'));
+    const mistake = await near.ann.did(change('set: { cents: 9 }')('o'));
+    await reach(near, far);
+    link.cut();
+    await near.ann.undo(mistake);
+    const overwrite = await far.bob.did(writes.price('o'));
+    link.heal();
+    await reach(far, near);
+    await reach(near, far);
+    const { admin } = at === 'the hub' ? far : near;
+
+    const { data } = await admin.send(undoOf(overwrite));
+
+    expect(data.undo).toEqual({ restored: 1, skipped: [] });
+    expect(await admin.read('orders', 'o')).toMatchObject({ cents: 1 });
+  },
+);
+
 it('H24: an offline removal is refused if the original of a restored value is too many versions back', async () => {
   const { near, far } = await openLinked();
   await near.bob.did(sale('o'));

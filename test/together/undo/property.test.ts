@@ -144,6 +144,20 @@ it('an undo changes no later write, and a second undo changes nothing', async ()
   await fc.assert(property, { seed, numRuns: scaled(60) });
 });
 
+it('an undo yields to the later removal of a member, even if that found no map to remove it from', async () => {
+  const play = await openPlayer();
+  const { made, shown, completions, undo } = await play([
+    [{ id: 'x', kind: 'set', path: 'm', value: '1', by: 1 }],
+    [{ id: 'x', kind: 'remove', path: 'm.a', value: '1', by: 1 }],
+  ]);
+  const was = shown();
+
+  await undo(String(made[0]?.id));
+
+  expect(shown()).toEqual(was);
+  expect(completions('x')).toEqual([]);
+});
+
 it.for(['hub', 'spoke'])(
   'H35: at a %s, writes that have seen each other need no completion, in whichever order they are undone and redone',
   async (site) => {
