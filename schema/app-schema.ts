@@ -59,7 +59,7 @@ export function prepareForApps(schema: GraphQLSchema, definitions: Definitions):
 export const hidesGeneratedApi = (schema: GraphQLSchema): boolean => definitionsOf.get(schema)?.api.generated === false;
 
 /** The schema that users see. It is the given one, unless that hides fields from them or renames its root types. */
-export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
+export function narrowForUsers(schema: GraphQLSchema): GraphQLSchema {
   const definitions = definitionsOf.get(schema);
   if (definitions === undefined) return withDeclaredRoots(schema);
   const names = namesOf(schema);
@@ -91,7 +91,10 @@ export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
         ? member
         : undescribed(member),
   });
-});
+}
+
+/** The one copy that users run. It keeps the resolvers of its first call, so call it only after the plugins' start. */
+export const appSchema = memoized(narrowForUsers);
 
 export function namesOf({ extensions: { names } }: GraphQLSchema): ApiNames {
   invariant(names instanceof ApiNames, 'a schema has its names');

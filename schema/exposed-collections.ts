@@ -9,7 +9,7 @@ import {
 } from 'graphql';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { noRules, type Rule } from '../definitions/rules.ts';
-import { appSchema } from './app-schema.ts';
+import { narrowForUsers } from './app-schema.ts';
 import { isCustomField } from './extension.ts';
 import { admitsMore, type Guard, guardInWords, guardsOfField, guardsOfType, likelyRuleOf } from './guards.ts';
 import { type ResolverWords, resolverWordsIn } from './resolver-texts.ts';
@@ -22,7 +22,7 @@ export function exposedCollections(
   collections: readonly CollectionDefinition[],
 ): readonly string[] {
   if (definitions.ownSchema === undefined && definitions.api.generated) return [];
-  const schema = appSchema(whole);
+  const schema = narrowForUsers(whole);
   const ways = new Ways(schema, definitions);
   const resolvers = resolverWordsIn(schema);
   return collections.flatMap((definition) => {

@@ -3,7 +3,7 @@ import type { GraphQLSchema } from 'graphql';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { noRules } from '../definitions/rules.ts';
 import { serverFieldsOf } from '../definitions/server-fields.ts';
-import { appSchema } from './app-schema.ts';
+import { narrowForUsers } from './app-schema.ts';
 import { type ConcealedField, concealedFields } from './concealed-fields.ts';
 import { guardInWords, likelyRuleOf } from './guards.ts';
 import { type ResolverWords, resolverWordsIn } from './resolver-texts.ts';
@@ -20,7 +20,7 @@ export function exposedFields(
   collections: readonly CollectionDefinition[],
 ): readonly string[] {
   if (definitions.ownSchema === undefined && definitions.extend === undefined) return [];
-  const schema = appSchema(whole);
+  const schema = narrowForUsers(whole);
   const resolvers = resolverWordsIn(schema);
   const faults = collections.flatMap((definition) =>
     concealedFields({ schema, definitions, definition })
