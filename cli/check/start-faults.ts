@@ -19,7 +19,9 @@ import { openCertificate } from '../../server/http/certificate.ts';
 import { openKeys } from '../../server/identity/keys.ts';
 import type { IdentitySettings } from '../../server/identity/settings.ts';
 import { checkDurability } from '../../server/inspection/durability-check.ts';
+import { mutationFindingsInTexts } from '../../server/inspection/mutation-findings.ts';
 import { checkGivesPasses } from '../../server/passes.ts';
+import { checkOneGraphql } from '../../server/plugins/graphql-copies.ts';
 import { loadServerFile } from '../../server/process/app.ts';
 import { readEndpoints } from '../../server/sinks/sinks.ts';
 import { withOwnJobs } from '../../server/sites/own-jobs.ts';
@@ -57,6 +59,8 @@ export async function startFaults(environment: Environment, folder: string, warn
   const definitions = await steps.take(() => loadDefinitions(definitionsFile, file?.importFile));
   if (definitions === undefined) return { faults: steps.faults, app: undefined, identity };
   const schema = await steps.take(() => loadSchema(definitions, warn));
+  if (schema) for (const { text } of mutationFindingsInTexts(schema, definitions)) warn(text);
+  if (definitions.plugins) await steps.take(checkOneGraphql);
   await checkTogether(steps, configuration, definitions, environment);
   if (configuration.pageFolder !== undefined) steps.isHere('PUBLIC_DIR', configuration.pageFolder);
   const manifests = configuration.trustedDocumentFiles.filter((path) => steps.isHere('TRUSTED_DOCUMENTS', path));

@@ -109,6 +109,18 @@ it('fails without a server if it has to compare', async () => {
   expect(code).toBe(1);
 });
 
+it('warns of a custom mutation whose checks users can go around', async () => {
+  const collections = `import * as t from 'tideline';
+    const notes = t.collection('Note', { text: t.string() }, { access: { read: t.signedIn, create: t.signedIn } });
+    const resolvers = { Mutation: { jot: (_, __, { upsert }) => upsert('notes', { text: 'Hi' }) } };
+    export default t.defineCollections({ notes }, { typeDefs: 'extend type Mutation { jot: Note }', resolvers });`;
+
+  const { code, stdout } = await check({ 'collections.ts': collections });
+
+  expect(stdout).toContain('Warning: Users can go around the checks of jot');
+  expect(code).toBe(0);
+});
+
 it('counts the sign-in of tideline.config.ts', async () => {
   const files = { 'production.env': 'PUBLIC_URL=https://app.example.org' };
   const config = serverFile('', '{ authenticate: () => undefined }');

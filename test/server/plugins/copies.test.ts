@@ -2,6 +2,7 @@
 import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
+import { startFaults } from '../../../cli/check/start-faults.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { openSite } from './site.ts';
 
@@ -12,6 +13,13 @@ async function loadOtherGraphql(app: string, name: string, file: string): Promis
   await writeFile(join(copy, file), file.endsWith('.mjs') ? 'export function f() {}' : 'exports.f = () => {};');
   await import(join(copy, file));
   return copy;
+}
+
+async function faultsOfCheck(app: string, plugins: string): Promise<readonly string[]> {
+  const source = `import { collection, defineCollections, string } from 'tideline';
+    export default defineCollections({ notes: collection('Note', { text: string() }) }, { plugins: ${plugins} });`;
+  await writeFile(join(app, 'collections.ts'), source);
+  return (await startFaults({}, app, () => {})).faults;
 }
 
 it('a server with plugins starts only while no other copy of graphql can read its schema', async () => {
@@ -28,4 +36,6 @@ it('a server with plugins starts only while no other copy of graphql can read it
     expect(String(refusal)).toContain(part);
   expect(String(refusal)).not.toContain(onlyParser);
   await using _withoutPlugins = await openSite([]);
+  expect(await faultsOfCheck(app.path, '[{}]')).toEqual([expect.stringContaining(ofModules)]);
+  expect(await faultsOfCheck(app.path, '[]')).toEqual([]);
 });
