@@ -24,6 +24,7 @@ import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Change } from '../../replica/undo/restoration.ts';
 import { isWithin, overlaps, type Path } from '../../replica/values/keypath.ts';
 import { equalValues } from '../../replica/values/value.ts';
+import { emptyUndoKey } from '../../replica/versions.ts';
 import { type Asker, isOpenTo } from '../open-collections.ts';
 import type { PlannedUndo } from './plan.ts';
 
@@ -59,9 +60,11 @@ export class UndoRules {
     if (document === undefined || !isOpenTo(this.#asker, document.collection)) return false;
     const [rights, { collection }] = [this.#rights, document];
     if (!isVisible(rights, document, this.#verdicts)) return false;
+    // The mark of an undo that changes no value is no field, so no definition has it.
+    if (path.length === 0 || equalValues(path, [emptyUndoKey])) return true;
     const hidden = [...rights.hidden(collection), ...maskedIn(rights.masks(collection), document, this.#verdicts)];
     // A map that has undefined fields counts as seen, as a user may replace it.
-    return path.length === 0 || !(hidesAny(hidden.filter(isPath), path) || hidesAll(hidden, path));
+    return !(hidesAny(hidden.filter(isPath), path) || hidesAll(hidden, path));
   }
 
   /** Like `shows`, for the fields of a unique key. */
