@@ -1,7 +1,9 @@
 /** The faults that concern several settings together, each with its remedy. */
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { type BlobStore, blobStoreMethods } from '../../uploads/blobs/blob-store.ts';
+import { isSignedWith, ownSecretRemedy } from '../identity/spoke-tokens.ts';
 import { privateFilesIn } from '../page/private-files.ts';
+import type { HubToken } from '../sites/hub-settings.ts';
 import { overlapsWithBackups, type Places, realPathOf } from './backups.ts';
 import { functionFaults } from './define-server.ts';
 import { isSet, type Source } from './source.ts';
@@ -20,6 +22,9 @@ interface AllSwitches extends Places {
   readonly redirectsToBucket: boolean;
   readonly namespace: string;
   readonly hubUrl: string | undefined;
+  readonly hubToken: HubToken | undefined;
+  readonly sharedSecret: string | undefined;
+  readonly spokeSecret: string | undefined;
   readonly adopts: boolean;
   readonly pageFolder: string | undefined;
   readonly dataFolder: string | undefined;
@@ -63,6 +68,7 @@ export function* conflicts(source: Source, values: Switches, isExposed: boolean)
   if (values.pageFolder !== undefined) yield* pageConflicts(source, values.pageFolder, values);
   yield* backupConflicts(source, values);
   yield* hubConflicts(source, values);
+  yield* spokeSecretConflicts(source, values);
   yield* functionFaults(source);
   yield* identityConflicts(source, isExposed);
 }
@@ -141,6 +147,16 @@ function* hubConflicts(source: Source, values: Switches): Generator<string> {
   } else if ('hubUrl' in values && isSet(source, 'HUB_PROXY') && !values.hubUrl?.startsWith('https:')) {
     yield `${name('HUB_PROXY')}: carries only TLS: give a ${name('HUB_URL')} with https://, or unset it`;
   }
+}
+
+/** S22. With the secret that signs its token, a spoke could make any other spoke's token, and get its documents. */
+function* spokeSecretConflicts({ name }: Source, { hubToken, sharedSecret, spokeSecret }: Switches): Generator<string> {
+  const token = hubToken?.authorization.replace('Bearer ', '');
+  const signs = (secret: string | undefined) => token && secret && isSignedWith(token, secret);
+  const fault = (variable: string, remedy: string) =>
+    `${name('HUB_TOKEN')}: is signed with the ${name(variable)} of this spoke, which could so make a token for any spoke: ${remedy}`;
+  if (signs(sharedSecret)) yield fault('JWT_SECRET', ownSecretRemedy);
+  if (signs(spokeSecret)) yield fault('SPOKE_SECRET', `unset ${name('SPOKE_SECRET')} here, as only the hub needs it`);
 }
 
 function* identityConflicts(source: Source, isExposed: boolean): Generator<string> {

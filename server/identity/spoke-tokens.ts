@@ -94,6 +94,12 @@ export async function signsWithJwtSecret(identity: IdentitySettings, authorizati
   );
 }
 
+/** For a spoke's check of its own settings, which cannot wait for `verifySpokeToken`. It admits nobody. */
+export function isSignedWith(token: string, secret: string): boolean {
+  const [header, payload, signature] = token.split('.');
+  return signature === createHmac('sha256', keyOf(secret)).update(`${header}.${payload}`).digest('base64url');
+}
+
 export const ownSecretRemedy = 'give only the hub a SPOKE_SECRET of its own, and make the tokens with it';
 
 export const jwtSecretWarning = `JWT_SECRET signs the tokens of spokes, so a spoke that has it can make a token for any spoke: ${ownSecretRemedy}`;

@@ -47,7 +47,7 @@ export async function diagnose(
     ...diagnoseDefinitions(configuration, definitions, environment),
     ...judgeHistoryOption(definitions),
     ...(configuration.compression === 'auto' ? [compressionIsPartial] : []),
-    ...(hub || definitions.spokes ? await judgeSpokeSecret(identity, hub) : []),
+    ...(!hub && definitions.spokes ? judgeSpokeSecret(identity) : []),
     ...(await diagnoseDisk(configuration)),
     ...(await diagnoseTooLate(configuration)),
     ...(redisUrl === undefined ? [] : await diagnoseRedis(redisUrl, configuration)),

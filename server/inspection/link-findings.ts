@@ -10,8 +10,7 @@ import {
   type SpokeLinkStatus,
 } from '../../resolvers/link-status.ts';
 import { type IdentitySettings, isOpen } from '../identity/settings.ts';
-import { jwtSecretWarning, ownSecretRemedy, signsWithJwtSecret, spokeSecretOf } from '../identity/spoke-tokens.ts';
-import type { HubToken } from '../sites/hub-settings.ts';
+import { ownSecretRemedy, spokeSecretOf } from '../identity/spoke-tokens.ts';
 import { advice, clockToleranceSeconds, counted, fault, good } from './findings.ts';
 
 export interface JudgedLinks {
@@ -44,17 +43,10 @@ export function judgeLinks({ hub, spokes, refusedCount, takesSpokes }: JudgedLin
   return [...found, fault(`${refused}: apply or dismiss them at the hub, in its console or with \`tideline refused\``)];
 }
 
-/** Checks the secret that signs the tokens of spokes (S22), at a hub or at a spoke. */
-export async function judgeSpokeSecret(
-  identity: IdentitySettings,
-  hub: HubToken | undefined,
-): Promise<readonly Finding[]> {
-  const found = (await signsWithJwtSecret(identity, hub?.authorization)) ? [advice(jwtSecretWarning)] : [];
-  if (hub && identity.spokeSecret !== undefined)
-    found.push(advice('Unset SPOKE_SECRET: no spoke needs it, and whoever has it can make a token for any spoke'));
-  if (!hub && spokeSecretOf(identity) === undefined && !isOpen(identity))
-    found.push(fault(`This hub refuses all spokes, as nothing signs their tokens: ${ownSecretRemedy}`));
-  return found;
+/** Checks that a hub has a secret for the tokens of its spokes (S22). */
+export function judgeSpokeSecret(identity: IdentitySettings): readonly Finding[] {
+  if (spokeSecretOf(identity) !== undefined || isOpen(identity)) return [];
+  return [fault(`This hub refuses all spokes, as nothing signs their tokens: ${ownSecretRemedy}`)];
 }
 
 /** Reports the documents that share unique values, as they can after a forced hand-over. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { command } from '../../cli/commands/check.ts';
 import { loadEnvFilesAnyway } from '../../server/config/env-files.ts';
+import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { freePort } from '../servers/free-port.ts';
 import { runCommand, startCommand } from './start-script.ts';
@@ -119,6 +120,15 @@ it('warns of a custom mutation whose checks users can go around', async () => {
 
   expect(stdout).toContain('Warning: Users can go around the checks of jot');
   expect(code).toBe(0);
+});
+
+it('finds a spoke that could make the token of any other', async () => {
+  const token = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, secret);
+
+  const { code, stderr } = await check({ 'production.env': `${keys}HUB_URL=http://127.0.0.1:9\nHUB_TOKEN=${token}\n` });
+
+  expect(stderr).toMatch(/\nHUB_TOKEN: is signed with the JWT_SECRET of this spoke.*SPOKE_SECRET/);
+  expect(code).toBe(1);
 });
 
 it('counts the sign-in of tideline.config.ts', async () => {

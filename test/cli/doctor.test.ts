@@ -118,13 +118,10 @@ const ofSpoke = { ...closed, HUB_URL: 'http://127.0.0.1:9', HUB_TOKEN };
 it.each<[string, Environment, ...RegExp[]]>([
   ['a hub with its own secret', { ...closed, SPOKE_SECRET }],
   ['an open hub', {}],
-  ['a hub with only JWT_SECRET', closed, /^advice: JWT_SECRET signs the tokens of spokes/],
-  ['a hub with one secret for both', { JWT_SECRET: SPOKE_SECRET, SPOKE_SECRET }, /^advice: JWT_SECRET signs/],
+  ['a hub with only JWT_SECRET', closed],
   ['a hub with no secret for it', { ADMIN_SECRET: adminSecret }, /^fault: This hub refuses all spokes/],
   ['a spoke', ofSpoke],
-  ['a spoke whose JWT_SECRET signed its token', { ...ofSpoke, JWT_SECRET: SPOKE_SECRET }, /^advice: JWT_SECRET signs/],
-  ['a spoke with the secret', { ...ofSpoke, SPOKE_SECRET }, /^advice: Unset SPOKE_SECRET/],
-])('S22: Doctor judges who can make the token of a spoke, at %s', async (_, environment, ...expected) => {
+])('S22: Doctor says whether anything signs the tokens of spokes, at %s', async (_, environment, ...expected) => {
   const configuration = readConfiguration(environment, 'here', root);
 
   const found = await diagnose(configuration, await loadDefinitions(shopDefinitions), environment);

@@ -7,7 +7,7 @@ import { openHub } from '../../world/hub.ts';
 import { openWorld, pass, settled } from '../../world/present.ts';
 import { World } from '../../world/world.ts';
 import { signer } from '../identity/issuer.ts';
-import { adminSecret, bearer, jwtSecret } from '../identity/tokens.ts';
+import { adminSecret, bearer, spokeSecret } from '../identity/tokens.ts';
 import { askForPass, endSessions, hour, hubSettings, minuteTokenOf, openPassHub, passOf, subjectAt } from './shop.ts';
 
 beforeEach(openWorld);
@@ -79,7 +79,7 @@ it('only a valid credential of a user gets a pass, so a pass cannot renew itself
 
 it("a spoke's own token gets no pass, and a cut-off spoke gives none", async () => {
   const { hub, shop } = await openSites();
-  const ofSpoke = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, jwtSecret);
+  const ofSpoke = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, spokeSecret);
   const relay = (headers: Record<string, string>) => fetch(`${hub.url}/link/pass`, { method: 'POST', headers });
   const ofUser = { 'tideline-user-authorization': `Bearer ${await minuteTokenOf('ann')}` };
 

@@ -255,15 +255,13 @@ it('a new site cannot link under a name that is in use, until the other has gone
   await expect.poll(() => logger.about('warn: another site is linked as store-5')).toHaveLength(1);
 });
 
-it.each([
-  ['only JWT_SECRET', { SPOKE_SECRET: '' }, 1],
-  ['a SPOKE_SECRET', { SPOKE_SECRET: 'the secret of spokes, of 32 characters' }, 0],
-])('S22: both ends warn at their start only if JWT_SECRET signs the token: a hub with %s', async (_, own, count) => {
-  const [ofHub, ofSpoke] = [recordingLogger(), recordingLogger()];
-  await using office = await openHub({ environment: { ...secrets, ...own }, system: { logger: ofHub } });
-  await using _shop = await office.openSpoke('store-7', { system: { logger: ofSpoke } });
+it('S22: JWT_SECRET may sign the token of a spoke that lacks it, and a spoke that has it does not start', async () => {
+  await using office = await openHub({ environment: { ...secrets, SPOKE_SECRET: '' } });
 
-  for (const logger of [ofHub, ofSpoke]) expect(logger.about('warn: JWT_SECRET signs')).toHaveLength(count);
+  await expect(office.openSpoke('store-7')).rejects.toThrow('HUB_TOKEN: is signed with the JWT_SECRET of this spoke');
+  await using shop = await office.openSpoke('store-7', { environment: { JWT_SECRET: spokeSecret } });
+
+  expect(await healthAt(shop)).toMatchObject({ ready: true });
 });
 
 it('refuses a spoke of a release that takes no part in erasures, and says what to do', async () => {

@@ -115,7 +115,7 @@ it('S21: `tideline serve --adopt` links through both proxies, below a path, and 
   const ofHub = await order(hub, '7b', down);
   const linking = { ...hubAt(tlsPort), ...through(shop), HUB_TOKEN: await hub.tokenOf('store-7') };
   const own = { PORT: `${await freePort()}`, DATA_DIR: former.dataFolder, NODE_EXTRA_CA_CERTS: certificate };
-  const env = { ...process.env, ...hub.environment, ...linking, ...own };
+  const env = { ...process.env, ...hub.environment, SPOKE_SECRET: '', ...linking, ...own };
 
   await using spoke = startChild(process.execPath, [join(root, 'scripts/cli.js'), 'serve', '--adopt'], { env });
 

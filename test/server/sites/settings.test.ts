@@ -31,6 +31,13 @@ describe('the settings of a spoke', () => {
     expect(() => read(environment)).toThrow(fault);
   });
 
+  it.each(['JWT_SECRET', 'SPOKE_SECRET'])('S22: refuse a %s with which the spoke could sign any token', (variable) => {
+    const withSecret = (secret: string) => () => read({ HUB_URL: 'https://hub', HUB_TOKEN, [variable]: secret });
+
+    expect(withSecret(secrets.JWT_SECRET)).toThrow(`HUB_TOKEN: is signed with the ${variable} of this spoke`);
+    expect(withSecret('a secret that signs no token of a spoke')).not.toThrow();
+  });
+
   it("S22: refuse a user's token, without showing it", async () => {
     const token = (await asUser('store-7')).authorization.slice('Bearer '.length);
 

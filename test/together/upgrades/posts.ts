@@ -33,7 +33,9 @@ export async function settingsOf(site: Environment, app: App = {}) {
     const posts = t.collection('Post', { author: t.string(), ${field} }, { access: { read: ${read} } });
     export default t.defineCollections({ posts }, { api: { ${api} }, ${options} });`;
   await writeFile(COLLECTIONS, source);
-  return { ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret, REPLICA_ID: randomUUID(), COLLECTIONS, ...site };
+  // The hub's JWT_SECRET signs the token of a spoke, which therefore must not have it.
+  const JWT_SECRET = site.HUB_URL ? `${jwtSecret}, at a spoke` : jwtSecret;
+  return { ADMIN_SECRET: adminSecret, JWT_SECRET, REPLICA_ID: randomUUID(), COLLECTIONS, ...site };
 }
 
 export async function asAdmin(server: Client, query: string, variables = {}) {
