@@ -1,6 +1,7 @@
 /** What a deploy shows to whom, as JSON. `tideline check` compares the exposures of two deploys. */
 import type { Definitions } from '../definitions/definitions.ts';
 import { readsDefaults } from '../definitions/implied-defaults.ts';
+import { type Shape, shapeOf } from '../definitions/losses.ts';
 import { leavesOutIncomplete } from '../definitions/non-null.ts';
 import type { Ruled } from '../definitions/rule-reach.ts';
 import { noRules } from '../definitions/rules.ts';
@@ -37,6 +38,8 @@ export type Exposure = {
   readonly readsDefaults: boolean;
   /** Whether typed reads and the app's own code miss incomplete documents. Release 0.4.0 does not tell. */
   readonly leavesOutIncomplete?: boolean;
+  /** By the names of the defined collections. Release 0.4.0 does not tell. */
+  readonly shapes?: Readonly<Record<string, Shape>>;
   /** The guarded fields that the site remembers. */
   readonly recorded: readonly { readonly collection: string; readonly field: string; readonly isRetired: boolean }[];
 };
@@ -50,6 +53,7 @@ export const exposureOf = (definitions: Definitions, recorded: readonly GuardedF
   historyDays: definitions.history?.days ?? 0,
   readsDefaults: readsDefaults(definitions),
   leavesOutIncomplete: leavesOutIncomplete(definitions),
+  shapes: Object.fromEntries(definitions.collections.map((definition) => [definition.name, shapeOf(definition)])),
   recorded: recorded.map(({ collection, path }) => ({
     collection,
     field: formatKeypath(path),

@@ -38,6 +38,12 @@ export const defaultsFor = (
     ? definition?.defaults
     : defaultsOf(definition.fields, given);
 
+const withoutDefault: readonly FieldDefinition['kind'][] = ['reference', 'map', 'mapOf', 'setOf'];
+
+/** Whether a default is a remedy for documents that lack the field. */
+export const takesDefault = (field: FieldDefinition): boolean =>
+  !withoutDefault.includes(field.kind) && !('serverValue' in field && field.serverValue !== undefined);
+
 const defaultOf = (field: FieldDefinition): Value | undefined => ('default' in field ? field.default : undefined);
 
 /** The keypaths of required fields; undefined if there are none. */

@@ -70,7 +70,7 @@ const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 
 /**
  * @param args and `info` are those of the field that shows the page
- * @throws {BadUserInputError} the client would take a page for all matches: it gave no size, and does not ask whether there are more
+ * @throws {BadUserInputError} the page is cut, and the client has neither given a size nor asked if there is more
  */
 export function* countedPage(
   { reader, memory }: SharedContext,

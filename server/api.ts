@@ -56,7 +56,7 @@ import { clientOf } from './traffic/clients.ts';
 import type { Dismissals } from './traffic/dismissals.ts';
 import { Arrivals, Precedence } from './traffic/precedence.ts';
 import { SharedAddress } from './traffic/shared-address.ts';
-import type { UpgradeCheck } from './upgrades/defaults/upgrade-check.ts';
+import type { UpgradeCheck } from './upgrades/upgrade-check.ts';
 
 export interface ApiParts extends AttachmentParts {
   readonly schema: GraphQLSchema;

@@ -31,7 +31,7 @@ import { sweepRequests } from './sites/request-sweep.ts';
 import { SpokeSockets } from './sites/spoke-sockets.ts';
 import { awaitedRefresh, misfitOf } from './sites/standing.ts';
 import type { Dismissals } from './traffic/dismissals.ts';
-import type { UpgradeCheck } from './upgrades/defaults/upgrade-check.ts';
+import type { UpgradeCheck } from './upgrades/upgrade-check.ts';
 
 export interface Sites {
   readonly spokes: SpokeSockets;
@@ -86,7 +86,7 @@ export function openSites(
   const refresh = () => awaitedRefresh(replica, hub);
   // The attachments start once the erasures are repeated, so later requests skip this check.
   const erasures = () => (!isReady() && replica.status.ready ? awaitedErasures(replica.watches.reader) : undefined);
-  const awaited = () => (isStarted ? (refresh() ?? erasures()) : parts.upgradeCheck.awaited());
+  const awaited = () => parts.upgradeCheck.awaited() ?? (isStarted ? (refresh() ?? erasures()) : undefined);
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);
   const isLinked = hub !== undefined || definitions.spokes !== undefined;
   const duplicates = new Duplicates({ replica, definitions, logger, timers, isLinked, signal: closing.signal });

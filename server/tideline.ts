@@ -50,7 +50,7 @@ import { publishingErrors } from './telemetry/failure-channel.ts';
 import { HeapWatch } from './telemetry/heap-watch.ts';
 import { openTracing } from './telemetry/tracing/open-tracing.ts';
 import { Dismissals } from './traffic/dismissals.ts';
-import { UpgradeCheck } from './upgrades/defaults/upgrade-check.ts';
+import { UpgradeCheck } from './upgrades/upgrade-check.ts';
 
 export interface Tideline extends RequestHandler {
   readonly replica: Replica;
@@ -254,7 +254,7 @@ function startOnceReady(
     parts.cutOff?.start();
     if (!identity.isOpen || definitions.spokes) watchEndedSessions(replica, identity);
     // `sites.start` must not wait for a write: until it begins, a new spoke would answer without documents.
-    await Promise.all([upgradeCheck.remember().then(() => parts.siteRights.start()), sites.start()]);
+    await Promise.all([upgradeCheck.complete(jobs.access).then(() => parts.siteRights.start()), sites.start()]);
     await jobs.start();
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');
     await attachments.start();

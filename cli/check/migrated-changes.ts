@@ -2,10 +2,9 @@
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { migrated } from '../../definitions/migrate.ts';
 import type { FieldKind, ShownDefinition } from '../../definitions/shown-types.ts';
-import { DraftWriter } from '../../replica/crdt/writers.ts';
-import { DocumentDraft } from '../../replica/crdt/writes.ts';
 import type { Value } from '../../replica/values/value.ts';
 import type { Change } from './definition-changes.ts';
+import { draftedDocument } from './drafted-document.ts';
 import { requiredSteps } from './tightenings.ts';
 
 const samples: Partial<Record<FieldKind, Value>> = {
@@ -24,11 +23,6 @@ export function isMigrated(definition: CollectionDefinition, was: ShownDefinitio
   const full = Object.fromEntries(
     others.map(([other, { kind, values }]) => [other, values?.[0] ?? samples[kind] ?? null]),
   );
-  const trials = [full, {}].flatMap((fields) => {
-    const draft = new DocumentDraft(undefined, new DraftWriter('', 0, 0));
-    draft.upsert(fields, 'MERGE', () => false);
-    const { state } = draft;
-    return state ? migrated(definition, { collection: definition.name, id: '1', state }) : [];
-  });
+  const trials = [full, {}].map((fields) => migrated(definition, draftedDocument(definition.name, '1', fields)));
   return trials.some(({ fields, read }) => fields.has(key) || read.has(key));
 }

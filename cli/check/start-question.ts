@@ -1,8 +1,9 @@
-/** Foresees a start that stops because `api.nonNull` could open documents which the running server keeps closed. */
+/** Foresees a start that stops because of what the definitions would do to the documents of the running server. */
 import * as z from 'zod';
 import type { Exposure } from '../../access/exposure.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { impliedFieldsOf } from '../../definitions/implied-defaults.ts';
+import { narrowingChanges } from '../../definitions/losses.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { objectWithImplied } from '../../replica/crdt/implied.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
@@ -10,11 +11,32 @@ import { equalValues, type ValueObject } from '../../replica/values/value.ts';
 import { type ReadCollection, readByOwnCode } from '../../server/upgrades/defaults/own-code.ts';
 import { questionAbout, type Tally, talliesByCollection } from '../../server/upgrades/defaults/question.ts';
 import { leavesQuestionOpen, testedFields } from '../../server/upgrades/defaults/tested-fields.ts';
+import { LossReport } from '../../server/upgrades/losses/loss-report.ts';
 import type { Server } from '../client/server.ts';
+import { draftedDocument } from './drafted-document.ts';
 import { documentsIn, leftOutTestOf } from './stored-findings.ts';
 
-/** Undefined if the start will ask nothing about documents or their history. */
+/** Undefined if no document and no version stops the start. */
 export async function startQuestion(
+  server: Server,
+  deployed: Exposure,
+  definitions: Definitions,
+  stopped: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const question = await questionAboutDefaults(server, deployed, definitions, stopped);
+  const report = new LossReport();
+  const shapes = new Map(Object.entries(deployed.shapes ?? {}));
+  for (const change of narrowingChanges(definitions, shapes, deployed.readsDefaults)) {
+    const { name } = change.definition;
+    for await (const { _id, ...fields } of documentsIn(server, name, stopped))
+      report.add(change, draftedDocument(name, String(_id), fields));
+  }
+  const refusal = report.lines();
+  return question ? [...question, ...(refusal ?? [])] : refusal;
+}
+
+/** `api.nonNull` could open documents which the running server keeps closed. */
+async function questionAboutDefaults(
   server: Server,
   deployed: Exposure,
   definitions: Definitions,

@@ -104,7 +104,10 @@ async function passesComparison(
     ...(await deployedScopeChanges(server, definitions, warn)),
   ];
   const findings = await allFindings(server, definitions, found, stopped);
-  const changes = withLeftOutDocuments(found, findings);
+  // After a server that records shapes, the start migrates documents or stops, which `startQuestion` foresees.
+  const migrating = exposure?.shapes ? definitions.collections.filter(({ migrate }) => migrate) : [];
+  const unmended = findings.filter(({ plural }) => !migrating.some((definition) => definition.plural === plural));
+  const changes = withLeftOutDocuments(found, unmended);
   console.log(reportOf(changes, findings));
   const unfit = new Set(findings.map(({ plural }) => plural));
   const names = definitions.collections.flatMap(({ name, plural, migrate }) =>

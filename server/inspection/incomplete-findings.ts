@@ -1,10 +1,10 @@
 /** D12. Tells the operator of the documents that typed reads leave out. */
 import { inspectionLimits } from '../../common/limits/inspection.ts';
 import type { Logger } from '../../common/logger.ts';
-import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
+import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import { likelyFormerKeys, renameRemedy } from '../../definitions/likely-renames.ts';
 import { completeFilter, type Gap, gapsIn } from '../../definitions/non-null.ts';
-import { isServerSet } from '../../definitions/server-fields.ts';
+import { takesDefault } from '../../definitions/required.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import { isRemnant } from '../../replica/crdt/unsettled.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -29,7 +29,7 @@ export class IncompleteDocuments {
     return this.#collections.flatMap((definition) => this.#problemOf(definition) ?? []).map(fault);
   }
 
-  /** Call it each second. A developer who has just made a field required learns here where the documents went. */
+  /** Call it each second. Replicas with older definitions, and edits of removed documents, can leave such documents. */
   warnOnce(): void {
     for (const definition of this.#unlogged) {
       const problem = this.#problemOf(definition);
@@ -69,10 +69,7 @@ const remediesFor = (definition: CollectionDefinition, document: StoredDocument)
     ? [`${JSON.stringify(document.id)} is the remnant of a removed document`]
     : gapsIn(definition, document).map((gap) => `For ${gap.name}, ${remedyFor(gap)}`);
 
-const withoutDefault: readonly FieldDefinition['kind'][] = ['reference', 'map', 'mapOf', 'setOf'];
-
 function remedyFor({ field, isMisfit }: Gap): string {
   if (isMisfit) return 'replace the values of another kind';
-  const takesDefault = !withoutDefault.includes(field.kind) && !isServerSet(field);
-  return `${takesDefault ? 'add a default' : 'write a value'}, or take away required`;
+  return `${takesDefault(field) ? 'add a default' : 'write a value'}, or take away required`;
 }

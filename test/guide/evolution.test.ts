@@ -1,8 +1,10 @@
 /** Tests the first table of docs/guide/migrations.md with stored documents. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
 let folder: string;
@@ -47,8 +49,14 @@ describe('when a definition changes', () => {
     });
   });
 
-  it('a field of another kind reads null if its value does not fit, and a typed write replaces the value', async () => {
+  it('a kind that a stored value does not fit stops the start', async () => {
+    allowLoggedError('would hide stored');
     await write(things('a: t.string()'), { _id: 'x', a: 'large' });
+    await expect(openWith(things('a: t.int()'))).rejects.toThrow('things.a is an int, but has other values');
+  });
+
+  it('a new field reads null if its stored value does not fit, and a typed write replaces the value', async () => {
+    await write(things('b: t.string()'), { _id: 'x', a: 'large' });
     await using server = await openWith(things('a: t.int()'));
     expect(await server.run('{ things { nodes { a document { value } } } }')).toEqual({
       things: { nodes: [{ a: null, document: { value: { _id: 'x', a: 'large' } } }] },

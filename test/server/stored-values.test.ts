@@ -1,10 +1,12 @@
 /** A changed collection file meets documents that were written under the former one. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
+import { forgetShapes } from './upgrades/shapeless-site.ts';
 
 const file = (fields: string) =>
   `import * as t from 'tideline'; export default t.defineCollections({ things: t.collection('Thing', { ${fields} }) }, { api: { generic: true } });`;
@@ -28,6 +30,7 @@ it('a server reports once, at its start, which stored fields do not fit their de
         d: document,
       });
     }
+    await forgetShapes(before.tideline.replica);
   }
   const changed =
     'size: t.int(), tags: t.list(t.int()), at: t.map({ x: t.float() }), ok: t.int(), rest: t.mapOf(t.int())';
@@ -66,6 +69,7 @@ it('a server looks only at the first documents of a large collection, and says s
       'mutation ($documents: [JSON!]!) { upsertMany(collection: "things", documents: $documents) { __typename } }';
     await before.run(upsert, { documents });
     await before.run(upsert, { documents });
+    await forgetShapes(before.tideline.replica);
   }
   await writeFile(settings.COLLECTIONS, file('size: t.int()'));
   await using after = await startServer({ ...settings, LOG_LEVEL: 'warn' });

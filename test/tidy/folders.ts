@@ -178,6 +178,8 @@ export const folders: readonly Folder[] = [
   { path: 'server/sinks/' },
   { path: 'server/erasure/' },
   { path: 'server/upgrades/defaults/' },
+  { path: 'server/upgrades/losses/' },
+  { path: 'server/upgrades/' },
   { path: 'server/inspection/' },
   { path: 'server/minimums/' },
   { path: 'server/backup/' },

@@ -29,9 +29,8 @@ export interface Counting {
 export async function countMissing(fields: readonly TestedField[], counting: Counting): Promise<readonly Tally[]> {
   const byCollection = talliesByCollection(fields);
   for (const [collection, tallies] of byCollection) {
-    await visitDocuments(collection, counting, (document) => {
-      for (const tally of tallies) if (readsDefault(document, tally.path)) tally.documents += 1;
-    });
+    for await (const documents of documentPages(collection, counting))
+      for (const tally of tallies) tally.documents += documents.filter((one) => readsDefault(one, tally.path)).length;
     const inVersions = tallies.filter(({ isTestedInVersions }) => isTestedInVersions);
     if (inVersions.length > 0) await countInVersions(collection, inVersions, counting);
   }
@@ -50,27 +49,23 @@ export async function countChanged(
 ): Promise<ReadonlyMap<string, number>> {
   const changed = new Map<string, number>();
   for (const { definition, defaulted } of collections) {
+    const isChanged = (document: StoredDocument) =>
+      !isComplete({ definition, document }) || defaulted.some((path) => readsDefault(document, path));
     let count = 0;
-    await visitDocuments(definition.name, counting, (document) => {
-      if (!isComplete({ definition, document }) || defaulted.some((path) => readsDefault(document, path))) count += 1;
-    });
+    for await (const documents of documentPages(definition.name, counting)) count += documents.filter(isChanged).length;
     changed.set(definition.name, count);
   }
   return changed;
 }
 
-async function visitDocuments(
+export async function* documentPages(
   collection: string,
   { replica, pause }: Counting,
-  visit: (document: StoredDocument) => void,
-) {
+): AsyncGenerator<readonly StoredDocument[]> {
   // Without the index on `_id`, which comes first, each page would read the whole collection.
   while (replica.indexStatuses(collection)[0]?.entries === undefined) await pause(logLimits.heartbeatMilliseconds);
   for await (const { ids, view } of recordPages(replica, collection)) {
-    for (const id of ids) {
-      const document = view.get(collection, id);
-      if (document) visit(document);
-    }
+    yield ids.flatMap((id) => view.get(collection, id) ?? []);
     await pause(0);
   }
 }

@@ -1,6 +1,7 @@
 /** How a site knows that its rules judge documents with their defaults, so that these open nothing that is closed. */
 import { valueAt } from '../../../replica/crdt/document.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import type { ValueObject } from '../../../replica/values/value.ts';
 import { writeEach } from '../../deciders/records.ts';
 
 const collection = '__defaults';
@@ -37,10 +38,22 @@ interface Reading {
   readonly isNonNull: boolean;
 }
 
-export async function record(replica: Replica, { areRead, isNonNull }: Reading): Promise<void> {
-  const recorded = recordAt(replica);
-  if (recorded.areRead === areRead && recorded.isNonNull === isNonNull && (recorded.isCurrent || !areRead)) return;
-  await writeEach(replica, [{ areRead, isNonNull, isCurrent: true }], (writer, fields) =>
-    writer.upsert(collection, id, fields, 'MERGE', () => false),
+/** A system document to write. */
+export interface SiteRecord {
+  readonly collection: string;
+  readonly id: string;
+  readonly fields: ValueObject;
+}
+
+/** @param others are written in the same transaction */
+export async function record(replica: Replica, reading: Reading, others: readonly SiteRecord[] = []): Promise<void> {
+  await writeEach(replica, [...changedReading(replica, reading), ...others], (writer, one) =>
+    writer.upsert(one.collection, one.id, one.fields, 'MERGE', () => false),
   );
+}
+
+function changedReading(replica: Replica, { areRead, isNonNull }: Reading): readonly SiteRecord[] {
+  const recorded = recordAt(replica);
+  if (recorded.areRead === areRead && recorded.isNonNull === isNonNull && (recorded.isCurrent || !areRead)) return [];
+  return [{ collection, id, fields: { areRead, isNonNull, isCurrent: true } }];
 }

@@ -273,7 +273,7 @@ it('keeps a live range in order, and leaves out values of other kinds', async ()
 
 it('takes no stored value of another kind for a text, however it looks', async () => {
   const notes = (title: t.FieldDefinition) => ({ notes: t.collection('Note', { title }) });
-  await using own = await createTestSite({ collections: notes(t.json()) });
+  await using own = await createTestSite({ collections: { notes: t.collection('Note', { text: t.string() }) } });
   const all = [{ collation: 'sv', text: 'x' }, ['x'], 7, 'x', 'Y'].map((title, place) => ({ _id: `${place}`, title }));
   await ask(
     own.admin,

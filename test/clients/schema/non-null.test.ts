@@ -1,7 +1,7 @@
 /** With `api: { nonNull: true }`, a document that lacks a required value fails no read. */
 import * as fc from 'fast-check';
 import { assertObjectType } from 'graphql';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
 import { buildSchema } from '../../../schema/schema.ts';
@@ -63,6 +63,12 @@ it('D12: a list has exactly the documents whose required fields would show a val
     expect(await strict.api.as(operator).run(query)).toEqual({ things: { totalCount: whole.length, nodes: whole } });
   }
 });
+
+// The start would refuse these deploys. A replica with the older definitions can leave the same documents behind.
+vi.mock(import('../../../server/upgrades/losses/losses.ts'), async (original) => ({
+  ...(await original()),
+  narrowedCollections: () => [],
+}));
 
 describe('a site with old documents', () => {
   /** The jobs b and d are from before `title` was a required text. */

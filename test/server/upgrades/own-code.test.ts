@@ -9,6 +9,7 @@ import { asAdmin, type Client, newPath, newSite } from '../../together/upgrades/
 import { adminSecret, jwtSecret } from '../identity/tokens.ts';
 
 allowLoggedError('This start could widen access');
+allowLoggedError('would hide stored');
 afterEach(() => vi.unstubAllEnvs());
 
 const banCheck = `extend(builder, { reader }) {
@@ -59,16 +60,16 @@ async function refusalAt(site: Environment, app?: App): Promise<string> {
 }
 
 const oneBan = /bans has 1 such document\n[\s\S]*api: \{ nonNull: false \}[\s\S]*api: \{ nonNull: true \}/;
+const hiddenBan = /bans.reason is required, but has no value in 1 document/;
 
 describe('a site without nonNull, whose app has code of its own, and a ban without a required field', () => {
-  it('stops each start until the app states nonNull, and then remembers the answer', async () => {
+  it('stops each start that would miss the ban', async () => {
     const site = await siteWithBan();
 
     expect(await refusalAt(site)).toMatch(oneBan);
     expect(await refusalAt(site, { api: 'readDefaults: true' })).toMatch(oneBan);
     expect(await mayEvePost(site, { api: 'nonNull: false' })).toEqual({ mayEvePost: false });
-    expect(await mayEvePost(site, { api: 'nonNull: true' })).toEqual({ mayEvePost: true });
-    expect(await mayEvePost(site)).toEqual({ mayEvePost: true });
+    expect(await refusalAt(site, { api: 'nonNull: true' })).toMatch(hiddenBan);
   });
 
   it('stops if the field has a default, unless the app lets defaults count', async () => {
@@ -93,15 +94,17 @@ describe('a site without nonNull, whose app has code of its own, and a ban witho
 
     for (const field of [required, withDefault])
       expect(await checked(server, { field })).toMatchObject({ code: 1, stdout: expect.stringMatching(oneBan) });
-    expect((await checked(server, { api: 'nonNull: true' })).stdout).not.toContain('would not start');
+    expect((await checked(server, { field: withDefault, api: 'nonNull: true' })).stdout).not.toContain(
+      'would not start',
+    );
   });
 });
 
 describe('a start without a question', () => {
   it('follows if the app has no code of its own', async () => {
-    await using server = await openServer(await settingsOf(await siteWithBan(), { options: '' }));
+    await using server = await openServer(await settingsOf(await siteWithBan(), { field: withDefault, options: '' }));
 
-    expect(await asAdmin(server, '{ bans { totalCount } }')).toEqual({ bans: { totalCount: 0 } });
+    expect(await asAdmin(server, '{ bans { totalCount } }')).toEqual({ bans: { totalCount: 1 } });
   });
 
   it('follows if all documents are complete', async () => {
@@ -111,9 +114,10 @@ describe('a start without a question', () => {
   });
 
   it.for(['', 'readDefaults: false'])('follows a new required field at a site that began with { %s }', async (api) => {
-    await using server = await openServer(await settingsOf(await siteWithBan(api), { api }));
+    const app = { field: withDefault, api };
+    await using server = await openServer(await settingsOf(await siteWithBan(api), app));
 
-    expect((await checked(server, { api })).stdout).not.toContain('would not start');
+    expect((await checked(server, app)).stdout).not.toContain('would not start');
   });
 });
 

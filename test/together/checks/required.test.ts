@@ -1,7 +1,9 @@
 /** C60, D12. Checks in a collection with required fields, whose typed queries leave out incomplete documents. */
+
 import { beforeEach, expect, it } from 'vitest';
 import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { collection, defineCollections, int, string } from '../../../definitions/language.ts';
+import { forgetShapes } from '../../server/upgrades/shapeless-site.ts';
 import { openWorld, settled } from '../../world/present.ts';
 import { openHotel, refusal, write } from './hotel.ts';
 
@@ -29,6 +31,7 @@ const ticketsWith = (row: ReturnType<typeof int | typeof string>) =>
 async function openTheatre(odd: string) {
   const site = await openHotel({ collections: ticketsWith(string()) });
   await write(site.at(0), `upsertTicket(ticket: { _id: "odd", show: "Aida", ${odd} }) { __typename }`);
+  await forgetShapes(site.at(0).tideline.replica);
   await site.deploy({ collections: ticketsWith(int({ required: true })) });
   const tickets = Array.from({ length: capacity - 1 }, (_, n) => `{ _id: "${n}", show: "Aida", row: 1 }`);
   await write(site.at(0), `upsertTickets(documents: [${tickets}]) { __typename }`);

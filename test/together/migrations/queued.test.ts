@@ -1,4 +1,5 @@
 /** Old devices queue writes offline, while two replicas restart with the second release. */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { command } from '../../../cli/commands/migrate.ts';
@@ -8,6 +9,7 @@ import { runCommand } from '../../cli/start-script.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../../clients/adapters/members.ts';
 import { Device, newMember } from '../../clients/device/site.ts';
 import { adminSecret, bearer } from '../../server/identity/tokens.ts';
+import { forgetShapes } from '../../server/upgrades/shapeless-site.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
@@ -33,7 +35,7 @@ const edits = {
 const others = ['removed', 'without title', 'literal', 'variable', 'repeated'];
 
 /** With `command`, `tideline migrate` has run when the writes arrive. */
-describe.each(['command', 'no command'])('after a deploy and %s', (way) => {
+describe.each(['command', 'no command', 'a start that migrates'])('after a deploy and %s', (way) => {
   const opened: AsyncDisposable[] = [];
   let [a, b]: EmbeddedServer[] = [];
   let ann: Member;
@@ -89,6 +91,7 @@ describe.each(['command', 'no command'])('after a deploy and %s', (way) => {
     await queue('mutation { upsertCheck(check: { _id: "created", job: "created" }) { __typename } }');
     writtenAt = Date.now();
 
+    if (way !== 'a start that migrates') await forgetShapes(a.tideline.replica);
     await a[Symbol.asyncDispose]();
     a = await open(0, 'second-release.ts');
     await b[Symbol.asyncDispose]();

@@ -212,7 +212,9 @@ describe('a site that 0.4.0 ran without nonNull, whose rule tests a field that a
 
     await using server = await listenServer(await settingsOf(stale));
     await server.tideline.replica.ready;
-    await expect.poll(async () => (await askAsVisitor(server)).errors[0]?.message).toContain('checks whether defaults');
+    await expect
+      .poll(async () => (await askAsVisitor(server)).errors[0]?.message)
+      .toContain('checks what its definitions would change');
     proxy.heal();
 
     await expect(server.tideline.ready).rejects.toThrow(oneDiary);
