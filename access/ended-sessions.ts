@@ -1,11 +1,11 @@
 /**
  * Subjects whose sessions were ended: tokens that were issued to them before are refused. Each subject has a document
  * in a system collection, so that every replica learns of it from the log. Its sessions ended when the document was
- * last written.
+ * last written. A write that repeats an earlier end, as after a restore, states that time in the field `endedAt`.
  */
 
 import { millisecondsOf } from '../replica/crdt/clock.ts';
-import { updatedAt } from '../replica/crdt/document.ts';
+import { stampsInNode } from '../replica/crdt/document.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 
 /**
@@ -15,4 +15,11 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 export const endedAtSpokeCollection = '__endedAtSpoke';
 
 /** In milliseconds since 1970. */
-export const endedAtMilliseconds = ({ state }: StoredDocument): number => millisecondsOf(updatedAt(state));
+export function endedAtMilliseconds({ state }: Pick<StoredDocument, 'state'>): number {
+  const stated = state.root.map?.get('endedAt')?.registers ?? [];
+  const times = stampsInNode(state.root).map(({ origin, number, time }) => {
+    const own = stated.find(({ stamp }) => stamp.origin === origin && stamp.number === number);
+    return own ? Number(own.value) : millisecondsOf(time);
+  });
+  return Math.max(0, ...times);
+}

@@ -17,7 +17,7 @@ export const command = new Command('recover')
       const { documents, reachesMilliseconds } = await recoverSite(storageConfiguration(), options);
       const recovered = `${count(documents)} document${documents === 1 ? '' : 's'}`;
       console.log(`Recovered ${recovered}, with all writes up to ${new Date(reachesMilliseconds).toISOString()}`);
-      console.log('Erasures up to that time hold: repeat any that were requested later');
+      console.log('Erasures and ended sessions up to that time hold: repeat any later ones');
       console.log('Start the replicas; those that are waiting load the site now');
     } catch (error) {
       if (!signal.aborted) throw error;

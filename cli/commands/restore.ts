@@ -1,12 +1,12 @@
 /** `tideline restore`: docs/guide/backup.md. */
 
 import { resolve } from 'node:path';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { linesOf } from '../../server/backup/gaps.ts';
 import { openSystem } from '../../server/system.ts';
 import { stopOnInterrupt } from '../client/command-line.ts';
 import { explained } from '../site/backup-folder.ts';
-import { isRedisUrl, type LaterErasures } from '../site/later-erasures.ts';
+import { isRedisUrl, type LaterChanges } from '../site/later-changes.ts';
 import { restore } from '../site/restore.ts';
 import { storageConfiguration } from '../site/settings.ts';
 
@@ -26,10 +26,10 @@ export const command = new Command('restore')
   .option('--allow-incomplete', 'restore the backup even if files of it are missing or damaged', false)
   .option(
     '--erasures-from <source>',
-    'also repeat the erasures of this data folder, Redis URL or list; may be given several times',
+    'also keep the erasures, ended sessions and used numbers of this data folder, Redis URL or list; may be given several times',
     (source: string, former: readonly string[] = []) => [...former, isRedisUrl(source) ? source : resolve(source)],
   )
-  .addOption(new Option('--skip-erasures', 'bring back what was erased after the backup').conflicts('erasuresFrom'))
+  .option('--skip-erasures', 'bring back what was erased after the backup')
   .action(async (source: string, { allowIncomplete, name, erasuresFrom, skipErasures }: Flags) => {
     const skipsErasures = skipErasures === true;
     const configuration = storageConfiguration();
@@ -52,11 +52,8 @@ export const command = new Command('restore')
         'REDIS_URL is not set, so the site is an embedded one now. Its sinks are paused; its schedules will run',
       );
     for (const line of linesOf(gaps)) console.error(line);
-    if (skipsErasures) console.log('--skip-erasures: whatever was erased after the backup is back');
-    else printErasures(restored.erasures);
-    console.log(
-      'Rights are those of the backup: repeat later removals of members, and endSessions for users and spokes',
-    );
+    printLaterChanges(restored.later, skipsErasures);
+    console.log('Members, roles and passwords are those of the backup: repeat their later changes');
     console.log(`${gaps.length === 0 ? 'The site' : 'The rest of the site'} is restored: start the server`);
     if (!hasSameDefinitions)
       console.error(
@@ -65,11 +62,16 @@ export const command = new Command('restore')
       );
   });
 
-function printErasures({ erased, notes }: LaterErasures): void {
+function printLaterChanges({ erased, records, notes }: LaterChanges, skipsErasures: boolean): void {
   for (const note of notes) console.log(note);
-  if (erased.length > 0) console.log('The server repeats these erasures before it serves');
+  if (skipsErasures) console.log('--skip-erasures: whatever was erased after the backup is back');
+  else if (erased.length > 0) console.log('The server repeats these erasures before it serves');
   else console.log('No later erasure was found, so whatever was erased after the backup is back');
+  if (records.hasNewerCopy)
+    console.log('Sessions that had ended there stay ended, and sequences continue after their numbers');
+  else
+    console.log('No newer copy was found, so sessions that ended later are valid again, and later numbers may repeat');
   console.log(
-    'This command cannot know of other erasures since the backup. If there were any, restore again with --erasures-from and the former Redis, data folder, or a list',
+    'If a newer copy of the site exists, restore again with --erasures-from and the former Redis, data folder, or a list of erasures',
   );
 }

@@ -14,7 +14,7 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkCollection, checkId } from '../../resolvers/arguments.ts';
 import { type Erased, erasedOf } from '../../server/erasure/carried.ts';
 
-interface Records {
+export interface Records {
   all(collection: string): Iterable<Pick<StoredDocument, 'id' | 'state'>>;
 }
 

@@ -20,19 +20,19 @@ import { markDetached } from '../../uploads/blobs/outside.ts';
 import { type CopyOptions, definitionsKeyOf, keepIfWhole } from './backup-folder.ts';
 import { openEmbedded } from './embedded-copy.ts';
 import { fillFolder } from './fill-folder.ts';
-import { type ErasureSearch, findLaterErasures, type LaterErasures } from './later-erasures.ts';
+import { type CopySearch, findLaterChanges, type LaterChanges } from './later-changes.ts';
 import type { StorageConfiguration } from './settings.ts';
 import { siteHead } from './site-head.ts';
 import { checkFiles, fetchStore, type ReadOptions } from './verify.ts';
 
-export interface RestoreOptions extends ReadOptions, Pick<ErasureSearch, 'erasuresFrom'> {
+export interface RestoreOptions extends ReadOptions, Pick<CopySearch, 'erasuresFrom'> {
   /** Whether what was erased after the backup comes back. */
   readonly skipsErasures?: boolean;
 }
 
 export interface Restored {
   readonly name: string;
-  readonly erasures: LaterErasures;
+  readonly later: LaterChanges;
   /** Whether a site in Redis became an embedded one, whose sinks are paused. */
   readonly isDetached: boolean;
   /** Whether the definitions are those of the backup. */
@@ -58,7 +58,7 @@ export async function restore(
   if (redisUrl !== undefined && (await siteHead(redisUrl, namespace, options)) !== undefined) {
     throw new ConfigurationError([
       'REDIS_URL: that Redis has a site under this NAMESPACE already: stop its replicas, name another Redis or database, as in redis://host:6379/1, and pass the former URL as --erasures-from',
-      'If you empty it instead, first back the site up once more, and restore with --name. Otherwise whatever was erased after the backup may come back.',
+      'If you empty it instead, first back the site up once more, and restore with --name. Otherwise whatever was erased or revoked after the backup may come back.',
     ]);
   }
   // The store comes last: a server finds all of the site, or none.
@@ -69,16 +69,24 @@ export async function restore(
     const { whole, gaps } = await checkFiles(place, contents, options.signal);
     checkComplete(gaps, options, 'Nothing was restored. --allow-incomplete restores what there is.');
     const isDetached = contents.kind === 'REPLICA' && redisUrl === undefined;
-    const erasures: LaterErasures = options.skipsErasures
-      ? { erased: [], notes: [] }
-      : await findLaterErasures({ ...options, place, backup, contents, dataFolder, snapshotBucket, work: folder });
+    const found = await findLaterChanges({
+      ...options,
+      place,
+      backup,
+      contents,
+      dataFolder,
+      snapshotBucket,
+      work: folder,
+    });
+    const later = options.skipsErasures ? { ...found, erased: [] } : found;
     // With REDIS_URL, the server moves this embedded site into Redis, so each replica begins with the list.
-    if (isDetached || erasures.erased.length > 0)
+    if (isDetached || later.erased.length > 0 || !later.records.isEmpty)
       await openEmbedded(folder, contents, async (replica) => {
         if (isDetached) await pauseSinks(replica, configuration);
         // The copy is opened without definitions, so it loses the indexes which prove that the site read defaults.
         if (hasReadDefaults(replica)) await record(replica, { areRead: true, isNonNull: true });
-        await carry(replica, erasures.erased);
+        await carry(replica, later.erased);
+        await later.records.carryInto(replica);
       });
     const { blobs, close } = await openParts(async (closers) => ({
       blobs: await openBlobStore(
@@ -95,7 +103,7 @@ export async function restore(
     } finally {
       await close();
     }
-    return { name: backup.name, erasures, isDetached, hasSameDefinitions, gaps };
+    return { name: backup.name, later, isDetached, hasSameDefinitions, gaps };
   });
 }
 

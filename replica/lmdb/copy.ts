@@ -12,7 +12,7 @@ import { decodeDocument } from '../codec/document-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { documentValue } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { Head } from '../crdt/version.ts';
+import type { Head, LogId } from '../crdt/version.ts';
 import type { Steps, Turns } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
 import { entriesFollowing } from '../log/run.ts';
@@ -22,7 +22,7 @@ import { detach, type FolderKind, FolderRecord, headIn, identityIn } from './fol
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog } from './log.ts';
 import { Store, storeFile } from './store.ts';
-import { LmdbTables } from './tables.ts';
+import { checkpointIn, LmdbTables } from './tables.ts';
 import { TooLateFile } from './too-late.ts';
 
 export interface FolderSummary {
@@ -44,6 +44,14 @@ export function summaryOf(folder: string): Promise<FolderSummary> {
 /** @param target an existing folder without a store @throws {ConfigurationError} it is no data folder */
 export function copyStore(folder: string, target: string): Promise<void> {
   return withStore(folder, { readOnly: true }, (store) => store.copyTo(target));
+}
+
+/** The logs that a folder's log continues, as after a healing or a move into Redis. @throws as `summaryOf` does */
+export function formerLogsOf(folder: string): Promise<readonly LogId[]> {
+  return withStore(folder, { readOnly: true }, async (store) => {
+    const closedLogs = checkpointIn(store.table('meta'))?.closedLogs ?? [];
+    return closedLogs.map(({ log }) => log);
+  });
 }
 
 /** Makes an embedded site of the copy of a replica's store. */

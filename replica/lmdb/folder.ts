@@ -25,7 +25,7 @@ import { LmdbLog, logHeadIn } from './log.ts';
 import { removeRewriting } from './rewrite.ts';
 import { Store, storeFile } from './store.ts';
 import type { Table } from './table.ts';
-import { checkpointHeadIn, LmdbTables } from './tables.ts';
+import { checkpointIn, LmdbTables } from './tables.ts';
 import { TooLateFile, tooLateName } from './too-late.ts';
 import { upgradeFormat1 } from './upgrades/folder-format-1.ts';
 import { dropOldIndexes } from './upgrades/index-pages.ts';
@@ -285,7 +285,7 @@ export async function detach(path: string, store: Store, turns: Turns): Promise<
 
 /** How far a store has its site's log. @throws {MalformedBytesError} */
 export const headIn = (meta: Table, kind: FolderKind): Head | undefined =>
-  kind === 'EMBEDDED' ? logHeadIn(meta) : checkpointHeadIn(meta);
+  kind === 'EMBEDDED' ? logHeadIn(meta) : checkpointIn(meta)?.head;
 
 interface Identity {
   readonly format: number;

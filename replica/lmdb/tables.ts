@@ -8,7 +8,7 @@ import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
-import type { Head, Origin, Position } from '../crdt/version.ts';
+import type { Origin, Position } from '../crdt/version.ts';
 import { atOnce, type Steps, type Turns } from '../environment/turns.ts';
 import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type { RemovedDocument } from '../log/log.ts';
@@ -348,9 +348,9 @@ class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
 }
 
 /** Where the whole table of a store stands, which another process may hold. @throws {MalformedBytesError} */
-export function checkpointHeadIn(meta: Table): Head | undefined {
+export function checkpointIn(meta: Table): Omit<TableEnd, 'keptFrom'> | undefined {
   const bytes = meta.get(wholeKeyOf('')) ?? meta.get(wholeKeyOf(besideSuffix));
-  return bytes && decodeWhole(bytes).head;
+  return bytes && decodeWhole(bytes);
 }
 
 function* keysIn({ keys }: Place): Generator<StoredKeyBlock> {

@@ -28,6 +28,7 @@ interface StoredOptions extends Omit<RecoverStoreOptions, 'bucket' | 'report'> {
 }
 
 export interface LoadedSnapshot {
+  readonly head: Head;
   /** Its log, and the logs that this one continues. */
   readonly logs: readonly LogId[];
   all(collection: string): Iterable<Pick<StoredDocument, 'id' | 'state'>>;
@@ -64,6 +65,7 @@ export function readStored<Result>(
 }
 
 const viewOf = (prefix: Prefix): LoadedSnapshot => ({
+  head: prefix.head,
   logs: [prefix.head, ...prefix.closedLogs].map(({ log }) => log),
   *all(collection) {
     for (const id of prefix.documents.ids(collection)) {

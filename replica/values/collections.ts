@@ -31,6 +31,8 @@ export const refusedCollection = '__refusedWrites';
 /** The spokes whose copies the operator of a hub has asked for. */
 export const recallsCollection = '__recalls';
 export const endedSessionsCollection = '__endedSessions';
+/** The last id of each model of Better Auth, if its ids are serial. */
+export const serialsCollection = `${secretPrefix}serials`;
 
 /** The collection in which a spoke gets the hashed unique values of documents outside its scope. */
 export const shadowsOf = (collection: string): string => `__shadows_${collection}`;

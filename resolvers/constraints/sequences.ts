@@ -10,7 +10,7 @@ import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { KeyIndex } from './key-index.ts';
 import { idOfValues, type KeyValues } from './key-values.ts';
 
-const sequencesCollection = '__sequences';
+export const sequencesCollection = '__sequences';
 
 /** A sequence is shown as GraphQL's `Int`. */
 export const greatestNumber = 2 ** 31 - 1;

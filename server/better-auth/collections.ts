@@ -6,6 +6,7 @@ import { suggestion } from '../../definitions/check-conditions.ts';
 import type { FieldDefinition, OnRemove } from '../../definitions/definitions.ts';
 import { boolean, dateTime, float, list, reference, string } from '../../definitions/field-language.ts';
 import { type CollectionSource, collection } from '../../definitions/language.ts';
+import { serialsCollection } from '../../replica/values/collections.ts';
 import type { AuthCollections, AuthRules } from './collection-types.ts';
 import {
   type Column,
@@ -16,7 +17,6 @@ import {
   type Models,
   modelAt,
   modelsOf,
-  serialsCollection,
 } from './models.ts';
 import { personFieldsOf } from './persons.ts';
 

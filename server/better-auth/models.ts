@@ -38,9 +38,6 @@ type Table = Tables[string];
 /** Any other model is secret, as an unknown plugin may keep keys in it. */
 const readableModels = ['user', 'organization', 'member', 'invitation', 'team', 'teamMember', 'organizationRole'];
 
-/** The last id of each model, if ids are serial. */
-export const serialsCollection = `${secretPrefix}serials`;
-
 export const hasSerialIds = (options: BetterAuthOptions): boolean =>
   options.advanced?.database?.generateId === 'serial';
 

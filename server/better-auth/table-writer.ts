@@ -6,13 +6,14 @@ import { valueAt } from '../../replica/crdt/document.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { serialsCollection } from '../../replica/values/collections.ts';
 import { heldValues, holds } from '../../resolvers/constraints/key-values.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
 import { definitionOf } from '../../resolvers/typed/collection-named.ts';
 import { type MutationTools, toolsOf } from '../../resolvers/typed/resolver-transaction.ts';
 import { checkUpsert } from '../../resolvers/typed/writes.ts';
 import type { Run } from './database.ts';
-import { columnBy, type Model, type Models, restrictionsOn, serialsCollection } from './models.ts';
+import { columnBy, type Model, type Models, restrictionsOn } from './models.ts';
 import { linkPerson } from './persons.ts';
 import { fieldsOf, type Row, rowOf } from './rows.ts';
 

@@ -10,7 +10,7 @@ import type { Shadows, SharedCollection } from '../../replica/sites.ts';
 import { writeEach } from '../deciders/records.ts';
 import type { HubKeys, SpokeKeys } from '../identity/pass-format.ts';
 
-const secretCollection = '__passSecret';
+export const passSecretCollection = '__passSecret';
 const termsCollection = '__passTermsAtHub';
 const sessionsCollection = '__sessionsAtHub';
 const id = 'key';
@@ -46,23 +46,23 @@ function documentAt(replica: Pick<Replica, 'read'>, collection: string, document
 }
 
 export function hubKeysOf(replica: Replica): HubKeys | undefined {
-  const document = documentAt(replica, secretCollection, id);
+  const document = documentAt(replica, passSecretCollection, id);
   return document && keysIn(document);
 }
 
 /** Does nothing if the hub has a secret. @throws {StoreUnavailableError} */
 export async function makeSecret(replica: Replica, random: (bytes: number) => Uint8Array): Promise<void> {
-  if (documentAt(replica, secretCollection, id) !== undefined) return;
+  if (documentAt(replica, passSecretCollection, id) !== undefined) return;
   const secret = Buffer.from(random(32)).toString('base64url');
   await writeEach(replica, [id], (writer) =>
-    writer.upsert(secretCollection, id, { secret }, 'INSERT_IF_ABSENT', () => false),
+    writer.upsert(passSecretCollection, id, { secret }, 'INSERT_IF_ABSENT', () => false),
   );
 }
 
 /** Former passes then stay void, even if passes are turned on again. @throws {StoreUnavailableError} */
 export async function dropSecret(replica: Replica): Promise<void> {
-  if (documentAt(replica, secretCollection, id) === undefined) return;
-  await writeEach(replica, [id], (writer) => writer.remove(secretCollection, id));
+  if (documentAt(replica, passSecretCollection, id) === undefined) return;
+  await writeEach(replica, [id], (writer) => writer.remove(passSecretCollection, id));
 }
 
 const shadowed = (collection: string, shadows: Omit<Shadows, 'filter'>): SharedCollection => ({
@@ -84,7 +84,11 @@ export function passScope(
     const terms: PassTerms = { ...settings, ...spokeKeysOf(keysIn(document)) };
     return Object.entries(terms);
   };
-  const terms = shadowed(termsCollection, { collection: secretCollection, basis: JSON.stringify(settings), fieldsOf });
+  const terms = shadowed(termsCollection, {
+    collection: passSecretCollection,
+    basis: JSON.stringify(settings),
+    fieldsOf,
+  });
   if (sessions === undefined) return [terms];
   return [terms, shadowed(sessionsCollection, { collection: sessions, fieldsOf: () => [['isRunning', true]] })];
 }

@@ -240,8 +240,8 @@ it('has no erased bytes in a later backup, and a restore of an earlier one repea
   expect(await tracesOf(['Lovelace'], { folders: [join(at('backups'), later), at('data')] })).toEqual([]);
   await server.tideline.close();
   await rename(at('data'), at('lost'));
-  const { erasures } = await restoreFrom(at('backups'), settings, earlier);
-  expect(erasures.notes).toEqual([`Found 1 later erasure in the backup ${later}`]);
+  const restoring = await restoreFrom(at('backups'), settings, earlier);
+  expect(restoring.later.notes).toEqual([`Found 1 later erasure in the backup ${later}`]);
   clock.time += hour;
   await using restored = await start(settings, clock);
   const next = await backedUp(restored, clock);
