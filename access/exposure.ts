@@ -6,6 +6,7 @@ import { leavesOutIncomplete } from '../definitions/non-null.ts';
 import type { Ruled } from '../definitions/rule-reach.ts';
 import { noRules } from '../definitions/rules.ts';
 import type { SinkDefinition } from '../definitions/sinks.ts';
+import { isSchemaless } from '../definitions/strict.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { type Formula, formulaOfRules, grantedTo, nobody } from './formulas.ts';
 import { type GuardedField, namesField } from './guarded-fields.ts';
@@ -40,6 +41,8 @@ export type Exposure = {
   readonly leavesOutIncomplete?: boolean;
   /** By the names of the defined collections. Release 0.4.0 does not tell. */
   readonly shapes?: Readonly<Record<string, Shape>>;
+  /** The defined collections that are not schemaless. Release 0.4.0 has none, and does not tell. */
+  readonly hidesUndefinedFields?: readonly string[];
   /** The guarded fields that the site remembers. */
   readonly recorded: readonly { readonly collection: string; readonly field: string; readonly isRetired: boolean }[];
 };
@@ -54,6 +57,7 @@ export const exposureOf = (definitions: Definitions, recorded: readonly GuardedF
   readsDefaults: readsDefaults(definitions),
   leavesOutIncomplete: leavesOutIncomplete(definitions),
   shapes: Object.fromEntries(definitions.collections.map((definition) => [definition.name, shapeOf(definition)])),
+  hidesUndefinedFields: definitions.collections.flatMap((one) => (isSchemaless(one, definitions.api) ? [] : one.name)),
   recorded: recorded.map(({ collection, path }) => ({
     collection,
     field: formatKeypath(path),

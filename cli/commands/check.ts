@@ -21,7 +21,8 @@ import { deployedDefinitions, withOptionChanges } from '../check/option-changes.
 import { deployedScopeChanges } from '../check/scope-changes.ts';
 import { type NewApp, startFaults } from '../check/start-faults.ts';
 import { startQuestion } from '../check/start-question.ts';
-import { type Finding, findingsIn } from '../check/stored-findings.ts';
+import { documentsIn, type Finding, findingsIn } from '../check/stored-findings.ts';
+import { undefinedFieldChanges } from '../check/undefined-fields.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
 import { Server, UnusableServerError } from '../client/server.ts';
 import { countMatches } from '../client/write-many.ts';
@@ -100,6 +101,9 @@ async function passesComparison(
   const ofAccess = exposure && accessChanges(exposure, deployed ?? new Map(), definitions);
   const found = [
     ...(ofAccess ?? []),
+    ...(exposure
+      ? await undefinedFieldChanges(exposure, definitions, (name) => documentsIn(server, name, stopped))
+      : []),
     ...withOptionChanges(shown, deployed, definitions),
     ...(await deployedScopeChanges(server, definitions, warn)),
   ];
