@@ -10,7 +10,7 @@ import { needDeciders } from './deciders/key-scope.ts';
 import { Duplicates } from './duplicates.ts';
 import { isLoopback } from './http/origin-policy.ts';
 import { keepEndedSessions } from './identity/ended-sessions.ts';
-import { jwtSecretWarning, signsWithJwtSecret, spokeSecretOf } from './identity/spoke-tokens.ts';
+import { spokeSecretOf } from './identity/spoke-tokens.ts';
 import { LinkKeeper } from './inspection/link-keeper.ts';
 import { type HubContact, hubContactOf, SiteLinks } from './inspection/site-links.ts';
 import type { Jobs } from './jobs/jobs.ts';
@@ -115,8 +115,6 @@ export function openSites(
       }
       if (problem === undefined) startDeciding(parts, jobs);
       if (refresh() !== undefined) logger.info({}, `${refresh()}, and is not ready before`);
-      if (isLinked && (await signsWithJwtSecret(configuration.identity, hub?.settings.authorization)))
-        logger.warn({}, jwtSecretWarning);
       while (refresh() !== undefined)
         if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))
           throw new StoreUnavailableError('this replica is stopping');

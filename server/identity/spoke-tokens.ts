@@ -80,20 +80,6 @@ export async function verifySpokeToken(token: string, secret: string | undefined
   return read;
 }
 
-/**
- * Whether the secret of users, which spokes usually have, also signs the tokens of spokes.
- * @param authorization with which this site calls its hub; undefined at a hub
- */
-export async function signsWithJwtSecret(identity: IdentitySettings, authorization: string | undefined) {
-  const { keys } = identity;
-  if (keys?.kind !== 'SECRET') return false;
-  if (authorization === undefined) return spokeSecretOf(identity) === keys.secret;
-  return await verifySpokeToken(authorization.replace('Bearer ', ''), keys.secret).then(
-    () => true,
-    () => false,
-  );
-}
-
 /** For a spoke's check of its own settings, which cannot wait for `verifySpokeToken`. It admits nobody. */
 export function isSignedWith(token: string, secret: string): boolean {
   const [header, payload, signature] = token.split('.');
@@ -101,5 +87,3 @@ export function isSignedWith(token: string, secret: string): boolean {
 }
 
 export const ownSecretRemedy = 'give only the hub a SPOKE_SECRET of its own, and make the tokens with it';
-
-export const jwtSecretWarning = `JWT_SECRET signs the tokens of spokes, so a spoke that has it can make a token for any spoke: ${ownSecretRemedy}`;
