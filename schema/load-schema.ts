@@ -10,7 +10,6 @@ import { buildSchema, generatedSchema, withoutServer } from './schema.ts';
 /** @throws {DefinitionError} a rule is unsafe, or a custom resolver does not fit the schema */
 export async function loadSchema(
   definitions: Definitions,
-  _warn: (message: string) => void,
   issueToken: IssueToken = withoutServer,
 ): Promise<GraphQLSchema> {
   const faults = unsafeRules(definitions);

@@ -7,7 +7,6 @@ import { haveMinimums } from '../definitions/counter-minimums.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { impliedByCollection } from '../definitions/implied-defaults.ts';
 import { ownersOf } from '../definitions/owners.ts';
-import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { LateRemovals } from '../replica/migration/late-removals.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/names/spoke-names.ts';
 import { ImpliedValues } from '../replica/query/implied-values.ts';
@@ -84,13 +83,11 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
     logger.warn({}, `Bun ${bun} is not supported, and devices may never sync: start the server with Node`);
   const definitions = withOwnJobs(given, configuration.hub !== undefined, logger);
   const endpoints = readEndpoints(definitions, system.environment ?? {});
-  const warn = (warning: string) => logger.warn({}, warning);
-  const schema = await loadSchema(definitions, warn, tokenIssuer(configuration.identity, timers.now));
+  const schema = await loadSchema(definitions, tokenIssuer(configuration.identity, timers.now));
   // Before anything copies the schema, as plugins may wrap its resolvers.
   const plug =
     definitions.plugins &&
     (await import('./plugins/transports.ts')).openPlugins(definitions.plugins, schema, logger, closers);
-  for (const warning of ruleWarnings(definitions)) warn(warning);
   const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, withDeclaredRoots(schema));
   const documents = new PersistedDocuments({
     trusted,

@@ -58,7 +58,7 @@ export async function startFaults(environment: Environment, folder: string, warn
   const definitionsFile = definitionsFileIn(environment, folder);
   const definitions = await steps.take(() => loadDefinitions(definitionsFile, file?.importFile));
   if (definitions === undefined) return { faults: steps.faults, app: undefined, identity };
-  const schema = await steps.take(() => loadSchema(definitions, warn));
+  const schema = await steps.take(() => loadSchema(definitions));
   if (schema) for (const { text } of mutationFindingsInTexts(schema, definitions)) warn(text);
   if (definitions.plugins) await steps.take(checkOneGraphql);
   await checkTogether(steps, configuration, definitions, environment);

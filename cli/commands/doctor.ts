@@ -47,10 +47,8 @@ export const command = new Command('doctor')
   });
 
 async function diagnoseSchema(definitions: Definitions): Promise<readonly Finding[]> {
-  const warnings: Finding[] = [];
   try {
-    const schema = await loadSchema(definitions, (warning) => warnings.push(advice(warning)));
-    return [...warnings, ...mutationFindingsInTexts(schema, definitions)];
+    return mutationFindingsInTexts(await loadSchema(definitions), definitions);
   } catch (error) {
     if (error instanceof DefinitionError) return [fault(`The server would not start: ${error.message}`)];
     throw error;

@@ -7,7 +7,7 @@ export const command = new Command('print-schema')
   .description('Prints the GraphQL schema of your definitions as SDL. Needs no server.')
   .option('--output <file>', 'write it to this file instead')
   .action(async ({ output }: { readonly output?: string }) => {
-    const sdl = await sdlOf(await serverDefinitions(), (warning) => console.error(`Warning: ${warning}.`));
+    const sdl = await sdlOf(await serverDefinitions());
     if (output === undefined) process.stdout.write(sdl);
     else writeSchemaFile(output, sdl);
   });

@@ -12,7 +12,7 @@ export const command = new Command('test-access')
   .action(async (file: string) => {
     const definitions = await serverDefinitions();
     // A table could repeat a misspelt name of a rule's mutation. Only the schema knows the right names.
-    if (namedMutations(definitions.collections).size > 0) await loadSchema(definitions, () => {});
+    if (namedMutations(definitions.collections).size > 0) await loadSchema(definitions);
     const { expectations, faults } = checkTable(tableText(readFileSync(file)), definitions);
     for (const { line, problem } of faults) console.error(`${file}:${line}: ${problem}`);
     console.log(

@@ -43,8 +43,7 @@ export class AppServer {
       const importFile = file.importFile ?? (await openImporter());
       const definitionsFile = definitionsFileIn(process.env, process.cwd());
       const definitions = await loadDefinitions(definitionsFile, importFile);
-      // The server logs the same warnings when it starts.
-      const sdl = await sdlOf(definitions, () => {});
+      const sdl = await sdlOf(definitions);
       this.#app = { definitionsFile, definition, importFile };
       const takesCookies = definition?.authenticate !== undefined;
       const typeDefs = (definitions.ownSchema?.typeDefs ?? []).map((one) =>

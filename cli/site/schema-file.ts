@@ -8,8 +8,8 @@ import { loadSchema } from '../../schema/load-schema.ts';
 import { subgraphSdl } from '../../schema/subgraph-sdl.ts';
 
 /** @throws {DefinitionError} a custom resolver does not fit the schema */
-export async function sdlOf(definitions: Definitions, warn: (warning: string) => void): Promise<string> {
-  const schema = await loadSchema(definitions, warn);
+export async function sdlOf(definitions: Definitions): Promise<string> {
+  const schema = await loadSchema(definitions);
   return `${definitions.federation ? subgraphSdl(schema, definitions) : printSchema(appSchema(schema))}\n`;
 }
 

@@ -40,13 +40,10 @@ async function proposed(types: string) {
     `const resolvers = {}; ${maps.join('')} export default defineCollections(collections, ${options});`,
   );
   const definitions = await loadDefinitions(await saved('collections.ts', served));
-  await loadSchema(definitions, () => {});
+  await loadSchema(definitions);
   // The first step gives the collections readers, and only then does the start look at what devices would get.
   const access = { ...noRules, read: [{ grantee: { to: 'roles', roles: ['staff'] }, where: undefined }] } as const;
-  await loadSchema(
-    { ...definitions, collections: definitions.collections.map((one) => ({ ...one, access })) },
-    () => {},
-  );
+  await loadSchema({ ...definitions, collections: definitions.collections.map((one) => ({ ...one, access })) });
   const { collections } = definitions;
   const fields = Object.fromEntries(collections.map((one) => [one.type, one.fields]));
   return { source, collections, fields, notes, resolvers };

@@ -167,9 +167,7 @@ it('refuses to start with a rule that reads a collection which a spoke does not 
   const read = { read: true } as const;
   const spokes = { kiosk: { tasks: read }, shop: { tasks: read, projects: read } };
 
-  await expect(
-    loadSchema(checkDefinitions(defineCollections(collections, { spokes })), () => {}),
-  ).rejects.toMatchObject({
+  await expect(loadSchema(checkDefinitions(defineCollections(collections, { spokes })))).rejects.toMatchObject({
     code: 'DEFINITION',
     message:
       'spoke "kiosk": the rules of tasks read projects, whose documents it does not get: add projects: { read: true } to its scope',

@@ -88,7 +88,7 @@ describe('the start', () => {
     const typeDefs = 'directive @mark on OBJECT type Query @mark { hi: String } extend type Note @mark';
     const site = t.defineCollections({ notes }, { ...hi, typeDefs, directives: { mark: 'ignored' } });
 
-    const schema = await loadSchema(checkDefinitions(site), () => {});
+    const schema = await loadSchema(checkDefinitions(site));
 
     for (const name of ['Query', 'Note']) expect(schema.getType(name).astNode.directives[0].name.value).toBe('mark');
   });

@@ -10,12 +10,10 @@ const query = 'type Query { hi: String }';
 const Query = { hi: () => 'hi' };
 
 async function load(options, sources = collections) {
-  const warnings = [];
   const definitions = checkDefinitions(
     t.defineCollections(sources, { resolvers: { Query }, api: { generated: true }, ...options }),
   );
-  await loadSchema(definitions, (warning) => warnings.push(warning));
-  return warnings;
+  return await loadSchema(definitions);
 }
 
 const faultOf = (options) =>
@@ -110,5 +108,9 @@ it('refuses to extend a type that neither typeDefs nor a collection has', async 
 it('takes a type that several documents declare or extend', async () => {
   const typeDefs = ['extend type Query { hi: String }', 'type Query { ho: String }', 'type Query { hu: String }', ''];
 
-  expect(await load({ typeDefs, resolvers: { Query: { ...Query, ho: Query.hi, hu: Query.hi } } })).toEqual([]);
+  expect(
+    (await load({ typeDefs, resolvers: { Query: { ...Query, ho: Query.hi, hu: Query.hi } } }))
+      .getQueryType()
+      ?.getFields(),
+  ).toHaveProperty('ho');
 });

@@ -159,9 +159,8 @@ describe.each([undefined, { generated: false }])('with the option api %j', (api)
 });
 
 async function load(options) {
-  const warnings = [];
   const definitions = checkDefinitions(t.defineCollections(collections, options));
-  return { schema: await loadSchema(definitions, (warning) => warnings.push(warning)), warnings };
+  return { schema: await loadSchema(definitions) };
 }
 
 const cancel = { Mutation: { cancel: resolvers.Mutation.cancel } };
@@ -169,10 +168,9 @@ const cancel = { Mutation: { cancel: resolvers.Mutation.cancel } };
 it.each(['', 'directive @merges on FIELD_DEFINITION'])('@merges sets the extension, beside %j', async (declaration) => {
   const sdl = `${declaration} extend type Mutation { cancel(id: ID!): Booking @merges }`;
 
-  const { schema, warnings } = await load({ typeDefs: sdl, resolvers: cancel });
+  const { schema } = await load({ typeDefs: sdl, resolvers: cancel });
 
   expect(schema.getMutationType().getFields().cancel.extensions.merges).toBe(true);
-  expect(warnings).toEqual([]);
   expect(printSchema(appSchema(schema)).includes('@merges')).toBe(declaration !== '');
 });
 

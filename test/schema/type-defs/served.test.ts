@@ -392,7 +392,7 @@ describe('api: { generated: false }', () => {
 
   it('gives GraphiQL a tab that runs', async () => {
     const definitions = checkDefinitions(forum());
-    const schema = appSchema(await loadSchema(definitions, expect.fail));
+    const schema = appSchema(await loadSchema(definitions));
 
     expect(examplesFor(schema, definitions)).toEqual([{ query: expect.stringContaining('query Start') }]);
   });

@@ -45,5 +45,5 @@ it.each([
   [{ typeDefs: `${typeDefs} type A { a: ID @external }` }, '@external of Apollo Federation is not supported'],
   [{ resolvers: { Query, Post: { __resolveReference() {} } } }, 'finds the documents of collections by itself'],
 ])('says what to change: %#', async (options, problem) => {
-  await expect(loadSchema(checkDefinitions(definitionsWith(options)), () => {})).rejects.toThrow(problem);
+  await expect(loadSchema(checkDefinitions(definitionsWith(options)))).rejects.toThrow(problem);
 });

@@ -212,6 +212,6 @@ it.each(['create-tideline/template', 'examples/inspections', 'examples/shops', '
   'doctor finds nothing in the mutations of %s',
   async (folder) => {
     const definitions = await loadDefinitions(join(root, folder, 'collections.ts'));
-    expect(mutationFindingsInTexts(await loadSchema(definitions, () => {}), definitions)).toEqual([]);
+    expect(mutationFindingsInTexts(await loadSchema(definitions), definitions)).toEqual([]);
   },
 );
