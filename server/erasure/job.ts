@@ -32,6 +32,7 @@ import {
   type Erasure,
   erasureIn,
   fieldsOf,
+  followedReferences,
   inBatches,
   lockErasure,
   type Site,
@@ -124,10 +125,7 @@ export class ErasureJob {
       else if (erasure.removed < erasure.round) {
         if (erasure.problem === null || timers.now() >= (this.#retries.get(key) ?? 0)) removing.push(erasure);
         else await this.#tellHub(erasure, erasure.problem);
-      }
-      // A healed log may have late writes that no running replica has noticed, so each recent erasure gets another
-      // round.
-      else if (erasure.log !== log && isRecent) await this.#write((writer) => nextRound(writer, key));
+      } else if (isRecent && this.#mayHaveMissed(erasure)) await this.#write((writer) => nextRound(writer, key));
       else if (await this.#isJustForgotten(erasure)) forgotten.push(erasure);
     }
     if (removing.length > 0 && replica.isWhole)
@@ -137,6 +135,17 @@ export class ErasureJob {
       });
     // Last, so that a bucket that is away keeps no document from being erased.
     if (forgotten.length > 0 && timers.now() >= this.#nextFileRetry) await this.#finish(forgotten);
+  }
+
+  /**
+   * A healed log may have late writes that no running replica has noticed. And during a deploy, a replica whose
+   * definitions lack a reference may have held the lease.
+   */
+  #mayHaveMissed({ log, references }: Erasure): boolean {
+    if (log !== this.#log) return true;
+    return (
+      references !== null && followedReferences(this.#options.definitions).some((one) => !references.includes(one))
+    );
   }
 
   /** Also closes an erasure that has no work left. */
@@ -250,7 +259,8 @@ export class ErasureJob {
       const { failure } = records.read();
       if (failure) await records.write((notes) => notes.note('failure', { ...failure, problem: erasedProblem }));
     }
-    const done = { log: this.#log ?? '', forgetting: await replica.forgetting.request() };
+    const references = followedReferences(this.#options.definitions);
+    const done = { log: this.#log ?? '', references, forgetting: await replica.forgetting.request() };
     await writeEach(replica, erasures, (writer, { key, round }) =>
       saveErasure(writer, key, { ...done, removedAt: writer.time, ...(isWhole && { removed: round, problem: null }) }),
     );

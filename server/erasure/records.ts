@@ -5,6 +5,7 @@
 import { putRecord } from '../../access/erasure.ts';
 import { erasureLimits } from '../../common/limits/erasure.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { dependenciesIn } from '../../definitions/owners.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Time } from '../../replica/crdt/version.ts';
 import { erasuresCollection } from '../../replica/erasure/tombstones.ts';
@@ -45,6 +46,8 @@ type Fields = Readonly<{
   problem: string | null;
   /** Null until a round has looked for old versions, which an earlier release does not do. */
   keptVersions: KeptVersions | null;
+  /** The references with `onRemove` that the last round has followed. Null if its release did not record them. */
+  references: readonly string[] | null;
 }>;
 
 export type Erasure = Fields & { readonly key: string };
@@ -65,7 +68,12 @@ export const blank: Fields = {
   files: 0,
   problem: null,
   keptVersions: null,
+  references: null,
 };
+
+/** Names each reference with `onRemove`, for the field `references`. */
+export const followedReferences = ({ collections }: Definitions): readonly string[] =>
+  dependenciesIn(collections).map(({ collection, path, to }) => JSON.stringify([collection, path, to]));
 
 export const fieldsOf = (document: StoredDocument | undefined): ValueObject =>
   document ? documentValue(document.state) : {};

@@ -57,7 +57,9 @@ it('such a replica neither shows nor changes them, and keeps them', async () => 
   expect((await other.ask(forged, {}, asUser)).errors).toHaveLength(1);
   await site.at(0).ask('mutation { erase(collection: "users", id: "bob") { state } }', {}, asAdmin);
   await world.pass(60_000);
+  // The replica without the definition may have run the erasure, which the next holder of the lease completes.
   await other.restart(withSecrets);
+  await world.pass(60_000);
   await world.settled();
 
   const { data } = await other.ask(
