@@ -13,7 +13,7 @@ export const collections = {
   ),
   chats: t.collection(
     'Chat',
-    { name: t.string(), members: t.setOf(t.string()) },
+    { name: t.string({ read: t.anyone }), members: t.setOf(t.string()) },
     { access: { read: byMember, create: byMember, update: byMember, remove: byMember } },
   ),
   messages: t.collection(

@@ -25,7 +25,7 @@ const definitions = defineCollections({
   scores: collection(
     'Score',
     { team: reference('teams'), secret: counter({ read: role('auditor') }) },
-    { access: byMembers },
+    { access: byMembers, strict: false },
   ),
   tasks: collection(
     'Task',
