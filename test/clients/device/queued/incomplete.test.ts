@@ -1,8 +1,14 @@
 /** D12. A device's write to a document that lacks a required field, which no device shows. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { collection, defineCollections, signedIn, string } from '../../../../definitions/language.ts';
 import { createTestSite } from '../../../../testing/testing.ts';
 import { refusalsOf, write } from './clinic.ts';
+
+// The start would refuse these deploys. A replica with the older definitions can leave the same documents behind.
+vi.mock(import('../../../../server/upgrades/losses/losses.ts'), async (original) => ({
+  ...(await original()),
+  narrowedCollections: () => [],
+}));
 
 const access = { read: signedIn, create: signedIn, update: signedIn };
 
