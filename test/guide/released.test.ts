@@ -14,7 +14,7 @@ interface Difference {
   /** A part of a block. */
   readonly shown: string;
   readonly today: string;
-  /** The step in upgrades.md, or why no program is affected. Any other difference breaks programs. */
+  /** The upgrade step, or why no program is affected. Any other difference breaks programs. */
   readonly reason: string;
 }
 

@@ -50,7 +50,8 @@ describe('a Redis that takes requests of 1 MiB at most', { timeout: 60_000 }, ()
     expect(readAll(b, 'notes')).toEqual({ first: {}, large: { text }, later: { text } });
     expect(readAll(b, 'small')).toEqual(readAll(a, 'small'));
     await eventually('no piece is left', async () => (await redis.client.keys('*:piece:*')).length === 0);
-    expect(await redis.client.acl('LOG')).toEqual([]);
+    // The documented rights lack CONFIG GET, by which a replica asks whether Redis is durable.
+    expect(await redis.client.acl('LOG')).toEqual([expect.arrayContaining(['config|get'])]);
   });
 
   it('carries the largest messages about attachments, many at once', async () => {

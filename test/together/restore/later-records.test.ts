@@ -11,7 +11,7 @@ import { writeEach } from '../../../server/deciders/records.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
-import { bearer, tokenOf } from '../../server/identity/tokens.ts';
+import { bearer, spokeSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, type Environment, listenServer, openServer } from '../../servers/tideline.ts';
@@ -239,10 +239,11 @@ it.each([
   expect(keyAt(restored) === key).toBe(isKept);
 });
 
-const spokeToken = () => signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, secrets.JWT_SECRET);
+const spokeToken = () => signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, spokeSecret);
+const ofHub = { SPOKE_SECRET: spokeSecret };
 
 it("keeps the sessions ended at a spoke whose hub is away, both its own and the hub's", async () => {
-  await using hub = await openServer({ ...secrets, COLLECTIONS: collections }, system);
+  await using hub = await openServer({ ...secrets, ...ofHub, COLLECTIONS: collections }, system);
   const { start, backUp, stop, restoreWith } = await openSite({ HUB_URL: hub.url, HUB_TOKEN: await spokeToken() });
   const tokens = await Promise.all(['ann', 'bob', 'cy'].map((sub) => tokenOf({ sub })));
   const statusesAt = (server: EmbeddedServer) => Promise.all(tokens.map((token) => statusWith(server, token)));
@@ -261,7 +262,7 @@ it("keeps the sessions ended at a spoke whose hub is away, both its own and the 
 
 it("refuses a spoke's revoked token at a restored hub, and takes the one that has replaced it", async () => {
   allowLoggedError('the token of store-7 was revoked');
-  const { start, backUp, stop, restoreWith } = await openSite();
+  const { start, backUp, stop, restoreWith } = await openSite(ofHub);
   const hub = await start();
   const revoked = await spokeToken();
   await backUp(hub);
