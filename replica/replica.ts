@@ -218,6 +218,8 @@ export interface Replica {
    * @throws what `check` throws @throws {PayloadTooLargeError} @throws {StoreUnavailableError}
    */
   rehearse(transaction: Transaction, check?: CommitCheck): Steps<void>;
+  /** Resolves once the conditional commits that are in the log's hands have ended, also those that must run again. */
+  decided(): Promise<void>;
   /** The names of an author's newest writes, `origin:number`, as far as they are in the range. */
   writesBy(author: string | undefined, range: WriteRange): readonly string[];
 

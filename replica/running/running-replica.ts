@@ -193,6 +193,10 @@ class RunningReplica implements Replica {
     return this.#check('write').transactions.rehearse(transaction, check);
   }
 
+  decided(): Promise<void> {
+    return this.#check('write').transactions.decided();
+  }
+
   writesBy(author: string | undefined, range: WriteRange): readonly string[] {
     return this.#check('read').state.writes.by(author, range);
   }

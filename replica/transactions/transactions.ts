@@ -38,6 +38,7 @@ export class Transactions {
   readonly #options: TransactionsOptions;
   readonly #line: CommitLine;
   readonly #attempts: Attempts;
+  readonly #deciding = new Set<Promise<Committed>>();
   /** Transactions that are durable. */
   committed = 0;
 
@@ -108,6 +109,11 @@ export class Transactions {
     return this.#attempts.rehearse(transaction, check);
   }
 
+  /** @see Replica.decided */
+  async decided(): Promise<void> {
+    await Promise.allSettled(this.#deciding);
+  }
+
   *#commit(commit: Commit): Steps<Promise<Committed>> {
     const { transaction } = commit;
     let attempt: Attempt = outdated;
@@ -129,11 +135,18 @@ export class Transactions {
     const { queue, state } = this.#options;
     const { staged } = prepared;
     if (staged) commit.observer?.(staged.delta);
-    if (staged?.delta.conditions) return this.#decide(prepared, staged, commit);
+    if (staged?.delta.conditions) return this.#tracked(this.#decide(prepared, staged, commit));
     // Close the view before the transaction is staged: an open view keeps former document states in memory.
     commit.transaction.close();
     if (staged) state.staging.add(staged);
     return this.#answer(prepared, staged ? queue.push(staged) : queue.settled());
+  }
+
+  #tracked(deciding: Promise<Committed>): Promise<Committed> {
+    const forget = () => this.#deciding.delete(deciding);
+    this.#deciding.add(deciding);
+    deciding.then(forget, forget);
+    return deciding;
   }
 
   /** Begins the commit again. @throws {TransactionConflictError} it has tried for too long */

@@ -199,6 +199,8 @@ export class Mutations {
    * @throws {TransactionConflictError} the resolvers would not fail now
    */
   async #confirmFailure(transaction: Transaction): Promise<void> {
+    // A write that caused the failure may be void, and about to run again. In between, the resolvers would not fail.
+    await this.#options.replica.decided();
     const confirmed = new Error('the resolvers would fail again');
     transaction.verify(() => {
       throw confirmed;

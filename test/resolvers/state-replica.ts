@@ -92,6 +92,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     past: missing,
     transactions: missing,
     rehearse: missing,
+    decided: missing,
     handOver: missing,
     close: missing,
   };
