@@ -50,7 +50,7 @@ function guardProblem(definition: CollectionDefinition, type: GraphQLObjectType,
     `${guardInWords(guard)} guards resolvers, but does not guard the sync, by which devices get documents`;
   const narrowRule = (guard: Guard) =>
     `a rule that admits the same users, such as access: { read: ${likelyRuleOf(guard)} }`;
-  const [first] = [...guardsOfType(type), ...ways.returning(type)];
+  const first = [...guardsOfType(type), ...ways.returning(type)].at(0);
   if (first && !definition.statesRead) return `${unguarded(first)}: give the collection ${narrowRule(first)}`;
   for (const guard of [...guardsOfType(type), ...ways.barring(type)]) {
     const to = blanketRules(definition).find(({ grantee }) => admitsMore(grantee, guard))?.grantee.to;

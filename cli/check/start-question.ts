@@ -45,17 +45,24 @@ async function questionAboutDefaults(
   if (deployed.readsDefaults) return undefined;
   const byCollection = talliesByCollection(leavesQuestionOpen(definitions) ? testedFields(definitions) : []);
   for (const [collection, tallies] of byCollection) {
-    for await (const document of documentsIn(server, collection, stopped))
-      for (const tally of tallies) if (readsDefault(document, tally)) tally.documents += 1;
+    await countInDocuments(server, collection, tallies, stopped);
     const inVersions = tallies.filter(({ isTestedInVersions }) => isTestedInVersions);
-    if (deployed.historyDays === 0 || inVersions.length === 0) continue;
-    for await (const sides of versionsIn(server, collection))
-      for (const tally of inVersions) if (sides.some((side) => readsDefault(side, tally))) tally.versions += 1;
+    if (deployed.historyDays > 0 && inVersions.length > 0) await countInVersions(server, collection, inVersions);
   }
   const changed = new Map<string, number>();
   for (const read of deployed.leavesOutIncomplete ? [] : readByOwnCode(definitions))
     changed.set(read.definition.name, await countChanged(server, read, stopped));
   return questionAbout([...byCollection.values()].flat(), changed, definitions);
+}
+
+async function countInDocuments(server: Server, collection: string, tallies: readonly Tally[], stopped: AbortSignal) {
+  for await (const document of documentsIn(server, collection, stopped))
+    for (const tally of tallies) if (readsDefault(document, tally)) tally.documents += 1;
+}
+
+async function countInVersions(server: Server, collection: string, tallies: readonly Tally[]) {
+  for await (const sides of versionsIn(server, collection))
+    for (const tally of tallies) if (sides.some((side) => readsDefault(side, tally))) tally.versions += 1;
 }
 
 async function countChanged(server: Server, { definition, defaulted }: ReadCollection, stopped: AbortSignal) {

@@ -54,6 +54,17 @@ export function* conflicts(source: Source, values: Switches, isExposed: boolean)
   else if (values.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
     yield `${name('BLOB_REDIRECT')}: there is no bucket to send clients to: name one in ${name('BLOB_STORE')}`;
   }
+  yield* snapshotConflicts(source, values);
+  if (values.pageFolder !== undefined) yield* pageConflicts(source, values.pageFolder, values);
+  yield* backupConflicts(source, values);
+  yield* hubConflicts(source, values);
+  yield* spokeSecretConflicts(source, values);
+  yield* functionFaults(source);
+  yield* identityConflicts(source, isExposed);
+}
+
+function* snapshotConflicts(source: Source, values: Switches): Generator<string> {
+  const { name } = source;
   for (const store of ['SNAPSHOT_STORE', 'FORMER_SNAPSHOT_STORE'].filter((variable) => isSet(source, variable))) {
     if (!isSet(source, 'REDIS_URL')) {
       yield `${name(store)}: only a site in Redis has snapshots: set ${name('REDIS_URL')} as well, or copy an embedded site to a bucket with npx tideline backup`;
@@ -65,12 +76,6 @@ export function* conflicts(source: Source, values: Switches, isExposed: boolean)
   if (isSet(source, 'SEED_FROM') && (!isSet(source, 'REDIS_URL') || source.environment.DATA_DIR?.trim() === '')) {
     yield `${name('SEED_FROM')}: is for a replica with ${name('REDIS_URL')} and ${name('DATA_DIR')}: set both, or restore an embedded site with npx tideline restore`;
   }
-  if (values.pageFolder !== undefined) yield* pageConflicts(source, values.pageFolder, values);
-  yield* backupConflicts(source, values);
-  yield* hubConflicts(source, values);
-  yield* spokeSecretConflicts(source, values);
-  yield* functionFaults(source);
-  yield* identityConflicts(source, isExposed);
 }
 
 /** Whether a path is the folder, or lies below it, once symbolic links are followed. */
