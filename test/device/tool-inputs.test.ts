@@ -110,7 +110,8 @@ describe.each(['server', 'device'] as const)('at the %s', (place) => {
   it.each([
     { generated: false, strict: undefined, isRefused: true },
     { generated: false, strict: false, isRefused: false },
-    { generated: true, strict: undefined, isRefused: false },
+    { generated: true, strict: undefined, isRefused: true },
+    { generated: true, strict: false, isRefused: false },
   ])('a write refuses other keys as an import does: %o', async ({ generated, strict, isRefused }) => {
     const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
     const collections = {
