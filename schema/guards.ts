@@ -11,7 +11,7 @@ export interface Guard {
 }
 
 interface Guarded {
-  /** The outermost first. */
+  /** The directives that wrap the resolver, in the order in which a request meets them. */
   readonly guards: readonly Guard[];
   /** How a device would resolve the field without them. */
   readonly sharing: Sharing | undefined;

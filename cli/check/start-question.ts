@@ -35,7 +35,7 @@ export async function startQuestion(
   return question ? [...question, ...(refusal ?? [])] : refusal;
 }
 
-/** `api.nonNull` could open documents which the running server keeps closed. */
+/** Foresees the stop for documents that the running server keeps closed, and that a default would open. */
 async function questionAboutDefaults(
   server: Server,
   deployed: Exposure,

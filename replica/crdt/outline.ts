@@ -47,7 +47,7 @@ function mapWithin(outline: Outline, map: MapNode): MapNode {
   return copy ?? map;
 }
 
-/** The same node if it has nothing outside the outline, and undefined if it has nothing else. */
+/** Cuts a node down to the outline. Returns the same node if that cuts nothing, and undefined if nothing is left. */
 export function nodeWithin(outline: Outline, node: DocumentNode): DocumentNode | undefined {
   if (outline.kind === 'anyValue') return node;
   const { registers, map, counter } = node;

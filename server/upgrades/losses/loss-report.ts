@@ -49,7 +49,7 @@ export class LossReport {
     return left.length === 0;
   }
 
-  /** Undefined if nothing would be hidden. */
+  /** The message of the refusal, by lines. Undefined if the definitions hide nothing. */
   lines(): readonly string[] | undefined {
     if (this.#cases.size === 0) return undefined;
     return ['These definitions would hide stored documents or values:', ...this.#cases.values().flatMap(linesOf)];
