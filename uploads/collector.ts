@@ -2,6 +2,7 @@
  * Removes unused attachments, and bytes that no attachment has.
  * - Bytes are deleted if they are a month old and have no record. So an upload in progress is safe, and so are uploads
  *   whose records another replica has not delivered yet.
+ * - Such bytes stay while another site has used the store within that month, as they may be its files.
  * - The bytes of an erased file wait only until no record of a new upload can be on its way.
  * - A replica removes no record while it is cut off from its site, has evicted documents, or is building the index of
  *   attachments: it cannot know then what documents contain.
@@ -9,14 +10,17 @@
  */
 
 import { unusedCollection } from '../access/unused.ts';
+import { TidelineError } from '../common/errors.ts';
 import { attachmentLimits } from '../common/limits/attachments.ts';
 import { httpLimits } from '../common/limits/http.ts';
+import { operationLimits } from '../common/limits/operations.ts';
 import type { Logger } from '../common/logger.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import { tombstonesCollection } from '../replica/erasure/tombstones.ts';
 import { awaitedCollection, owedCollection } from '../replica/hub-records/owed-attachments.ts';
 import { attachmentsOfRefused } from '../replica/hub-records/refused-writes.ts';
+import { decodeToken } from '../replica/names/causality-token.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { PeerStatus } from '../replica/status.ts';
@@ -38,7 +42,7 @@ export interface CollectorCounters {
 }
 
 export interface CollectorOptions {
-  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns' | 'hub' | 'versions' | 'forgetting'>;
+  readonly replica: Replica;
   readonly blobs: Blobs;
   readonly attachments: Pick<AttachmentService, 'deleteBlob'>;
   readonly timers: Timers;
@@ -78,6 +82,7 @@ export class Collector implements AsyncDisposable {
   async collect(): Promise<void> {
     const { replica, blobs, timers } = this.#options;
     await blobs.prune(timers.now());
+    const hasOtherSites = await this.#markUse();
     const { connected, evictedCount } = replica.status;
     if (!connected || evictedCount > 0) return;
     if (replica.hub.backlogAgeMilliseconds() > attachmentLimits.unusedLookMilliseconds) return;
@@ -96,7 +101,7 @@ export class Collector implements AsyncDisposable {
     // A spoke only has copies of its hub's notes.
     if (spoke === undefined) await this.#removeNotes(owedCollection, isNeedlessDebt);
     await this.#removeNotes(awaitedCollection, hasArrived);
-    await this.#deleteBytes();
+    await this.#deleteBytes(hasOtherSites);
     using view = replica.read();
     this.counters.unusedAttachments = view.count(unusedCollection);
   }
@@ -105,6 +110,15 @@ export class Collector implements AsyncDisposable {
     this.#isOver = true;
     this.#next?.[Symbol.dispose]();
     await this.#running;
+  }
+
+  /** @returns whether another site uses the store */
+  async #markUse(): Promise<boolean> {
+    const { replica, blobs, timers, logger } = this.#options;
+    const site = { token: replica.token, hasGiven: (token: string) => isOwnToken(replica, token) };
+    const hasOtherSites = await blobs.markUse?.(site, timers.now() - attachmentLimits.expiredKeepMilliseconds);
+    if (hasOtherSites) logger.warn({}, usedByOthers);
+    return hasOtherSites ?? false;
   }
 
   /** The attachments that an operator may yet put into documents. */
@@ -150,7 +164,7 @@ export class Collector implements AsyncDisposable {
     }
   }
 
-  async #deleteBytes(): Promise<void> {
+  async #deleteBytes(hasOtherSites: boolean): Promise<void> {
     const { replica, blobs, attachments, timers } = this.#options;
     const erased = await erasedContents(replica);
     let left = 0;
@@ -159,7 +173,7 @@ export class Collector implements AsyncDisposable {
       const isErased = erased.has(sha256);
       const keptBefore =
         timers.now() - (isErased ? this.#erasedKeepMilliseconds : attachmentLimits.expiredKeepMilliseconds);
-      if ((keptAt >= keptBefore && !isErased) || isRecorded(replica, sha256)) continue;
+      if ((!isErased && (hasOtherSites || keptAt >= keptBefore)) || isRecorded(replica, sha256)) continue;
       if (await attachments.deleteBlob(sha256, keptBefore)) {
         this.counters.blobsDeleted += 1;
         this.counters.bytesDeleted += size;
@@ -180,7 +194,23 @@ export class Collector implements AsyncDisposable {
   }
 }
 
-async function erasedContents(replica: CollectorOptions['replica']): Promise<ReadonlySet<unknown>> {
+const usedByOthers =
+  'another site has used the store of the files within 30 days, or this one before a restore, so unused files stay: give each site its own store';
+
+/** A linked site can reach the tokens of the others too. */
+async function isOwnToken(replica: Replica, token: string): Promise<boolean> {
+  const spokeOf = (one: string) => decodeToken(one, 'token').spoke?.name;
+  try {
+    if (spokeOf(token) !== spokeOf(replica.token)) return false;
+    await replica.waitFor(token, operationLimits.tokenWaitMilliseconds);
+    return true;
+  } catch (error) {
+    if (error instanceof TidelineError) return false;
+    throw error;
+  }
+}
+
+async function erasedContents(replica: Replica): Promise<ReadonlySet<unknown>> {
   const contents = new Set<unknown>();
   for await (const { ids, view } of recordPages(replica, tombstonesCollection))
     for (const { state } of ids.flatMap((id) => view.get(tombstonesCollection, id) ?? []))
@@ -189,7 +219,7 @@ async function erasedContents(replica: CollectorOptions['replica']): Promise<Rea
 }
 
 /** Whether all replicas run, and this one has what they had written at their last heartbeats. */
-export function hasHeardAll({ status, forgetting }: CollectorOptions['replica']): boolean {
+export function hasHeardAll({ status, forgetting }: Pick<Replica, 'status' | 'forgetting'>): boolean {
   const [own] = status.version;
   const isHeard = ({ unsent, version: [head] }: PeerStatus) =>
     unsent === 0 && own && head?.log === own.log && head.position <= own.position;

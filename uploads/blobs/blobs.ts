@@ -71,6 +71,13 @@ export interface UploadObjects {
   delete(id: string, namePrefix: string): Promise<void>;
 }
 
+/** What the marks in a shared store need of a site. */
+export interface MarkingSite {
+  readonly token: string;
+  /** Whether a causality token is of this site's own history. */
+  hasGiven(token: string): Promise<boolean>;
+}
+
 export interface Blobs {
   /** Whether other replicas use the same blobs. Then no replica may delete a blob for reasons of its own. */
   readonly isShared: boolean;
@@ -112,6 +119,11 @@ export interface Blobs {
   delete(sha256: Sha256, keptBefore?: number): Promise<boolean>;
   /** Deletes what versioning keeps of a deleted blob, and logs what the provider refuses. */
   deleteOldVersions?(sha256: Sha256): Promise<void>;
+  /**
+   * Notes in a shared store that the site uses it.
+   * @param since milliseconds since 1970 @returns whether another site has done so since then
+   */
+  markUse?(site: MarkingSite, since: number): Promise<boolean>;
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;
   /**

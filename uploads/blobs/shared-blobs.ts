@@ -10,6 +10,7 @@ import {
   type ByteRange,
   checkedSha256,
   isSha256,
+  type MarkingSite,
   type Presentation,
   type Sha256,
   type StoredBlob,
@@ -17,11 +18,12 @@ import {
 import type { CheckedStore } from './checked-store.ts';
 import { deleteIfOlder, pruneNotices, putPastDeletes } from './delete-notices.ts';
 import { StoreWithPartials } from './partials.ts';
+import { renewMark } from './site-marks.ts';
 import { SharedUploadObjects } from './upload-objects.ts';
 
 export const blobKey = (sha256: Sha256): string => `${checkedSha256(sha256).slice(0, 2)}/${sha256}`;
 
-/** Undefined for the keys of uploads, of notices, and of other programs. */
+/** Undefined for the keys of uploads, notices and marks, and of other programs. */
 export function contentAt(key: string): Sha256 | undefined {
   const sha256 = key.slice(key.lastIndexOf('/') + 1);
   return isSha256(sha256) && key === blobKey(sha256) ? sha256 : undefined;
@@ -69,6 +71,10 @@ export class SharedBlobs extends StoreWithPartials implements Blobs {
 
   async delete(sha256: Sha256, keptBefore = Number.POSITIVE_INFINITY): Promise<boolean> {
     return await deleteIfOlder(this.#store, blobKey(sha256), keptBefore);
+  }
+
+  markUse(site: MarkingSite, since: number): Promise<boolean> {
+    return renewMark(this.#store, site, since);
   }
 
   async *list(): AsyncGenerator<StoredBlob, void, undefined> {
