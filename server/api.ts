@@ -308,15 +308,11 @@ function restartSubscriptions({ subscriptions }: Execution, dismissals: Dismissa
 const isLocal = ({ loopback, publicUrl }: AccessPolicy): boolean =>
   loopback && (publicUrl === undefined || isLoopback(publicUrl.hostname));
 
-function policyOf({
-  corsOrigins,
-  publicUrl,
-  trustedHops,
-  clientAddressHeader,
-  hasTls,
-  isOnLoopback,
-  identity,
-}: Configuration): AccessPolicy {
-  const takesCookies = identity.authenticate !== undefined;
-  return { corsOrigins, publicUrl, trustedHops, clientAddressHeader, hasTls, loopback: isOnLoopback, takesCookies };
+function policyOf(configuration: Configuration): AccessPolicy {
+  const { corsOrigins, publicUrl, trustedHops, clientAddressHeader, hasTls, isForThisMachine } = configuration;
+  return {
+    ...{ corsOrigins, publicUrl, trustedHops, clientAddressHeader, hasTls, isForThisMachine },
+    loopback: configuration.isOnLoopback,
+    takesCookies: configuration.identity.authenticate !== undefined,
+  };
 }

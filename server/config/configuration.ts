@@ -2,7 +2,7 @@
 import { asVariable, ConfigurationError } from '../../common/errors.ts';
 import { rateLimits } from '../../common/limits/rates.ts';
 import { isLoopback } from '../http/origin-policy.ts';
-import type { IdentitySettings, KeySource } from '../identity/settings.ts';
+import { type IdentitySettings, isOpen, type KeySource } from '../identity/settings.ts';
 import type { HubSettings } from '../sites/hub-settings.ts';
 import { definitionsFileIn } from './app-files.ts';
 import { conflicts, tlsConflicts } from './conflicts.ts';
@@ -157,6 +157,7 @@ function configurationOf(
     identity,
     hub,
     isSchemaPublic,
+    isForThisMachine: isOpen(identity) && access !== 'open',
     blobStore: source.blobStore,
     routes: source.routes,
   };

@@ -5,10 +5,10 @@
  * Sources: Fetch standard (CORS); Fetch Metadata Request Headers (W3C), of which Sec-Fetch-Site is used; RFC 9110,
  * section 7.2 (Host).
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { cookieUserHeader } from '../../common/cookie-user.ts';
 import { passesHeader } from '../../common/passes.ts';
-import { addressIn } from '../traffic/clients.ts';
+import { addressIn, reportedAddresses } from '../traffic/clients.ts';
 import type { Origins } from './origins.ts';
 
 export interface AccessPolicy {
@@ -24,6 +24,8 @@ export interface AccessPolicy {
   readonly hasTls: boolean;
   /** True if the server listens on this machine only; the Host header is then checked too, against DNS rebinding. */
   readonly loopback: boolean;
+  /** True without keys and without `ACCESS=open`: everybody may do everything, so no other machine gets in. */
+  readonly isForThisMachine?: boolean;
   /** Whether a cookie can identify a user. */
   readonly takesCookies?: boolean;
   /** What the site says of offline passes, if it gives or accepts them. */
@@ -155,11 +157,20 @@ export function refusal(request: IncomingMessage, policy: AccessPolicy, isUpgrad
   return { problem, subject: `origin ${origin}` };
 }
 
-/** Why a request is refused for the name by which it addresses this server; undefined if it is not. */
-export function hostRefusal({ headers: { host } }: IncomingMessage, policy: AccessPolicy): Refusal | undefined {
-  if (isHostAllowed(host, policy)) return undefined;
+/** Why a request is refused for the way by which it has reached this server; undefined if it is not. */
+export function hostRefusal({ headers }: IncomingMessage, policy: AccessPolicy): Refusal | undefined {
+  const { host } = headers;
+  if (isHostAllowed(host, policy)) return policy.isForThisMachine ? proxyRefusal(headers) : undefined;
   const problem = `this server listens on loopback only, and was addressed as ${quoted(host)}: set PUBLIC_URL to the address that clients use, or HOST to listen for other machines`;
   return { problem, subject: `host ${host}` };
+}
+
+/** Many proxies replace the Host header by the server's own address. */
+function proxyRefusal(headers: IncomingHttpHeaders): Refusal | undefined {
+  const client = reportedAddresses(headers).find((address) => !isLoopback(address));
+  if (client === undefined) return undefined;
+  const problem = `a proxy has forwarded this request from ${client}, and everybody could read and write everything: set keys or ADMIN_SECRET; or ACCESS=open if you mean it (docs/guide/tokens.md)`;
+  return { problem, subject: 'proxy without keys' };
 }
 
 const remedyFor = (origin: string): string =>

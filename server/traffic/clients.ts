@@ -1,4 +1,5 @@
 /** Names the client of a request, for limits: by its subject, or by its address if it is not signed in. */
+import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import type { Principal } from '../../access/principal.ts';
 
@@ -48,6 +49,14 @@ export function addressIn(entry: string | undefined): string | undefined {
   const address = entry.replace(/:\d{1,5}$/, '').replace(/^\[(.*)\]$/, '$1');
   return isIP(address) === 0 ? undefined : address;
 }
+
+const reportingHeaders = ['cf-connecting-ip', 'fly-client-ip', 'x-forwarded-for', 'x-real-ip', 'forwarded'];
+
+/** The senders that proxies name, beginning with the client. A client can add any, so they must grant nothing. */
+export const reportedAddresses = (headers: IncomingHttpHeaders): readonly string[] =>
+  reportingHeaders
+    .flatMap((name) => headers[name]?.toString().split(/[,;]/) ?? [])
+    .flatMap((entry) => addressIn(entry.trim().replace(/^for=|"/gi, '')) ?? []);
 
 /** @returns undefined for clients without limits: the admin, and anonymous clients in a private network */
 export function clientOf({ subject, isAdmin }: Principal, address: string | undefined): string | undefined {

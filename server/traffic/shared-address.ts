@@ -2,10 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { sharedAddressLimits } from '../../common/limits/http.ts';
 import type { Logger } from '../../common/logger.ts';
-import { addressIn, isPrivateAddress, type Sender } from './clients.ts';
-
-/** Any client can forge these headers, so they are only evidence for the warning. */
-const reportingHeaders = ['cf-connecting-ip', 'fly-client-ip', 'x-forwarded-for', 'x-real-ip'];
+import { isPrivateAddress, reportedAddresses, type Sender } from './clients.ts';
 
 const remedy = 'set TRUST_PROXY or CLIENT_ADDRESS_HEADER as docs/guide/proxies.md says for your host';
 
@@ -64,10 +61,7 @@ function addUpTo(size: number, set: Set<string>, value: string | undefined): voi
 
 /** A private address does not count: an office's own proxy may name the desks behind it. */
 function ignoredClientIn(headers: IncomingHttpHeaders, believed: string): string | undefined {
-  const header = reportingHeaders.map((name) => headers[name]).find((value) => value !== undefined);
-  if (header === undefined) return undefined;
-  const [first = ''] = String(header).split(',', 1);
-  const reported = addressIn(first.trim());
+  const [reported] = reportedAddresses(headers);
   if (reported === undefined || reported === believed) return undefined;
   return isPrivateAddress(reported) ? undefined : reported;
 }
