@@ -1,6 +1,6 @@
 /** One server without a port: opens the adapters, the replica and what answers requests, and closes them in reverse. */
 
-import { StoreUnavailableError } from '../common/errors.ts';
+import { ConfigurationError, StoreUnavailableError } from '../common/errors.ts';
 import { lateImport } from '../common/late-import.ts';
 import { indexesOfConflicts } from '../definitions/conflicts.ts';
 import { haveMinimums } from '../definitions/counter-minimums.ts';
@@ -80,7 +80,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const { timers, elapsed, logger } = system;
   const { bun } = process.versions;
   if (bun !== undefined)
-    logger.warn({}, `Bun ${bun} is not supported, and devices may never sync: start the server with Node`);
+    throw new ConfigurationError([`Under Bun ${bun}, devices may never sync: start the server with Node`]);
   const definitions = withOwnJobs(given, configuration.hub !== undefined, logger);
   const endpoints = readEndpoints(definitions, system.environment ?? {});
   const schema = await loadSchema(definitions, tokenIssuer(configuration.identity, timers.now));

@@ -6,6 +6,7 @@ import { ConfigurationError, DefinitionError } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
+import { checkLocalDisk } from '../../replica/lmdb/local-disk.ts';
 import { loadSchema } from '../../schema/load-schema.ts';
 import { withDeclaredRoots } from '../../schema/own-schema.ts';
 import { checkFit, isAttachable } from '../../server/attached.ts';
@@ -52,7 +53,8 @@ export async function startFaults(environment: Environment, folder: string, warn
   // The server may run in a container or on another machine, so no path is a fault for being absent here.
   const { configuration, faults } = examineConfiguration(environment, hostname(), folder, () => true, definition);
   steps.faults.push(...faults);
-  const { identity } = configuration;
+  const { identity, dataFolder } = configuration;
+  if (dataFolder !== undefined) await steps.take(() => checkLocalDisk(dataFolder));
   await checkKeyFiles(steps, configuration);
   await steps.take(() => checkDurability(configuration, warn));
   const definitionsFile = definitionsFileIn(environment, folder);

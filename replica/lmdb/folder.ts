@@ -21,6 +21,7 @@ import { identityOfFile } from './file-identity.ts';
 import { flushNames } from './flush-names.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
+import { checkLocalDisk } from './local-disk.ts';
 import { LmdbLog, logHeadIn } from './log.ts';
 import { removeRewriting } from './rewrite.ts';
 import { Store, storeFile } from './store.ts';
@@ -83,6 +84,7 @@ export interface DataFolder extends CopiedFolder {
  */
 export async function openDataFolder(options: DataFolderOptions): Promise<DataFolder> {
   const path = await makeFolder(options.path);
+  await checkLocalDisk(path);
   await checkPermissions(path);
   // The folder itself may have other uses, so only the store's own files change.
   for (const name of [storeFile, ...lockFiles, tooLateName]) makePrivate(join(path, name));

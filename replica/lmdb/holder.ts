@@ -5,7 +5,7 @@
  * former holder dead, only one gets the folder. Each holder's socket has its own name, so no process ever removes one
  * that is in use.
  */
-import { statfs, unlink } from 'node:fs/promises';
+import { unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FolderInUseError } from '../../common/errors.ts';
 import { SocketFolder } from './socket-folder.ts';
@@ -72,26 +72,6 @@ export async function holdFolder(folder: string, store: Store, meta: Table, name
       await close();
     },
   };
-}
-
-/** By the numbers of statfs(2) on Linux. */
-const networkFileSystems: ReadonlyMap<number, string> = new Map([
-  [0x6969, 'NFS'],
-  [0x517b, 'SMB'],
-  [0xff534d42, 'SMB'],
-  [0xfe534d42, 'SMB'],
-  [0x00c36400, 'CephFS'],
-  [0x0bd00bd0, 'Lustre'],
-  [0x5346414f, 'AFS'],
-]);
-
-/** @returns a line for the operator if the folder is known to be remote: the lock cannot see holders there */
-export async function networkWarning(folder: string): Promise<string | undefined> {
-  const { type } = await statfs(folder).catch(() => ({ type: 0 }));
-  const isShare = /^\\\\(?![?.]\\)/.test(folder);
-  const kind = isShare ? 'a share of Windows' : networkFileSystems.get(type >>> 0);
-  if (kind === undefined) return undefined;
-  return `DATA_DIR: ${folder} is on a network file system (${kind}), where the store can be damaged and a second machine would take the folder over: use a local disk or a block volume`;
 }
 
 /** An invalid record holds nothing: its writer does not listen on a socket that we know. */

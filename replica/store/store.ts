@@ -9,7 +9,6 @@ import type { OpenPresenceChannel } from '../gossip/presence-channel.ts';
 import type { OpenTraceChannel } from '../gossip/trace-channel.ts';
 import type { CopiedFolder, FetchStore } from '../lmdb/copied-folder.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
-import { networkWarning } from '../lmdb/holder.ts';
 import { removeIncoming, seedOf } from '../lmdb/seed.ts';
 import { bucketOfNamespace } from '../log/bucket.ts';
 import type { Leases } from '../log/leases.ts';
@@ -87,8 +86,6 @@ export function openStore(options: StoreOptions): Promise<Store> {
     const folder = path === undefined ? undefined : await openDataFolder({ path, kind, namespace, turns });
     if (folder !== undefined) closers.defer(() => folder.close());
     if (folder !== undefined) await removeIncoming(folder);
-    const warning = folder && (await networkWarning(folder.path));
-    if (warning !== undefined) logger.warn({}, warning);
     const redis = { namespace, logger, isDurable: options.redisIsDurable };
     const site = url === undefined ? undefined : (await import('../redis/site.ts')).openRedisSite({ ...redis, url });
     if (site !== undefined) closers.defer(() => site.close());

@@ -2,16 +2,18 @@
 import { cp, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { startFaults } from '../../../cli/check/start-faults.ts';
 import { LmdbGate } from '../../../common/lmdb/gate.ts';
 import { Store } from '../../../replica/lmdb/store.ts';
 import { openStore } from '../../../replica/store/store.ts';
 import { isWindows, itWithUnix } from '../../suites/platforms.ts';
-import { quiet, temporaryFolder } from '../replicas.ts';
+import { temporaryFolder } from '../replicas.ts';
 
 const fileSystem = vi.hoisted(() => ({ type: 0xef53 }));
 vi.mock('node:fs/promises', async (original) => ({ ...(await original()), statfs: async () => fileSystem }));
 
 const { platform } = process;
+const ext4 = fileSystem.type;
 
 function pretendToBe(value: NodeJS.Platform): void {
   Object.defineProperty(process, 'platform', { value });
@@ -83,16 +85,17 @@ it('on Windows, a named pipe holds a folder of any length, and not its copy', as
 });
 
 it.each([
-  ['ext4', 0xef53, []],
-  ['NFS', 0x6969, [expect.stringMatching(/^DATA_DIR: .* network file system \(NFS\)/)]],
-  ['SMB', 0xfe534d42, [expect.stringMatching(/^DATA_DIR: .* network file system \(SMB\)/)]],
-])('warns of a folder on a network file system, and of no other: %s', async (_, type, expected) => {
+  ['NFS', 0x6969],
+  ['SMB', 0xfe534d42],
+])('refuses a folder on a network file system before it opens the store: %s', async (kind, type) => {
   await using folder = await temporaryFolder();
-  const warnings: string[] = [];
   fileSystem.type = type;
+  onTestFinished(() => void Object.assign(fileSystem, { type: ext4 }));
+  const fault = `DATA_DIR: ${folder.path} is on a network file system (${kind})`;
 
-  const store = await openStore({ folder: folder.path, logger: { ...quiet, warn: (_, text) => warnings.push(text) } });
-  await store.close();
+  await expect(openStore({ folder: folder.path })).rejects.toThrow(fault);
 
-  expect(warnings).toEqual(expected);
+  expect(await readdir(folder.path)).toEqual([]);
+  const { faults } = await startFaults({ DATA_DIR: folder.path }, folder.path, () => {});
+  expect(faults).toEqual([expect.stringContaining(fault)]);
 });
