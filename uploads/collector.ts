@@ -26,7 +26,7 @@ import type { Replica } from '../replica/replica.ts';
 import type { PeerStatus } from '../replica/status.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { attachmentsCollection, refusedCollection, uploadsCollection } from '../replica/values/collections.ts';
-import type { Blobs } from './blobs/blobs.ts';
+import type { Blobs, StoredBlob } from './blobs/blobs.ts';
 import { attachmentsWith } from './records/attachments.ts';
 import { recordPages } from './records/record-pages.ts';
 import type { AttachmentService } from './service.ts';
@@ -165,22 +165,33 @@ export class Collector implements AsyncDisposable {
   }
 
   async #deleteBytes(hasOtherSites: boolean): Promise<void> {
-    const { replica, blobs, attachments, timers } = this.#options;
+    const { replica, blobs, timers } = this.#options;
     const erased = await erasedContents(replica);
     let left = 0;
-    for await (const { sha256, size, keptAt } of blobs.list()) {
+    for await (const blob of blobs.list()) {
       if (this.#isOver) return;
-      const isErased = erased.has(sha256);
-      const keptBefore =
-        timers.now() - (isErased ? this.#erasedKeepMilliseconds : attachmentLimits.expiredKeepMilliseconds);
-      if ((!isErased && (hasOtherSites || keptAt >= keptBefore)) || isRecorded(replica, sha256)) continue;
-      if (await attachments.deleteBlob(sha256, keptBefore)) {
-        this.counters.blobsDeleted += 1;
-        this.counters.bytesDeleted += size;
-        if (isErased) await blobs.deleteOldVersions?.(sha256);
-      } else if (isErased) left += 1;
+      const keptBefore = timers.now() - attachmentLimits.expiredKeepMilliseconds;
+      if (erased.has(blob.sha256)) left += (await this.#deleteErased(blob)) ? 0 : 1;
+      else if (!hasOtherSites && blob.keptAt < keptBefore && !isRecorded(replica, blob.sha256))
+        await this.#delete(blob, keptBefore);
     }
     this.erasedBlobsLeft = left;
+  }
+
+  /** @returns false if the bytes must wait */
+  async #deleteErased(blob: StoredBlob): Promise<boolean> {
+    const { replica, blobs, timers } = this.#options;
+    if (isRecorded(replica, blob.sha256)) return true;
+    if (!(await this.#delete(blob, timers.now() - this.#erasedKeepMilliseconds))) return false;
+    await blobs.deleteOldVersions?.(blob.sha256);
+    return true;
+  }
+
+  async #delete({ sha256, size }: StoredBlob, keptBefore: number): Promise<boolean> {
+    if (!(await this.#options.attachments.deleteBlob(sha256, keptBefore))) return false;
+    this.counters.blobsDeleted += 1;
+    this.counters.bytesDeleted += size;
+    return true;
   }
 
   /**

@@ -86,19 +86,17 @@ export async function readCopy(
 ): Promise<CopyContents> {
   const summary = await summaryOf(folder);
   const damage: string[] = [];
+  const noteDamage = (error: unknown) => {
+    if (!(error instanceof MalformedBytesError)) throw error;
+    damage.push(error.message);
+  };
   const collections = new Set<string>();
   await withStore(folder, { readOnly: false }, async (store) => {
     const tables = new LmdbTables(store, store.table('meta'), summary.kind === 'REPLICA', turns);
     const loaded = await tables.load();
-    const table = loaded?.table;
-    for (const name of table?.collections() ?? []) {
+    for (const name of loaded?.table.collections() ?? []) {
       collections.add(name);
-      try {
-        if (table) await turns.inBackground(decodeAll(table, name, wanted, signal));
-      } catch (error) {
-        if (!(error instanceof MalformedBytesError)) throw error;
-        damage.push(error.message);
-      }
+      if (loaded) await turns.inBackground(decodeAll(loaded.table, name, wanted, signal)).catch(noteDamage);
     }
     for await (const delta of deltasBeyond(folder, store, tables, loaded)) {
       for (const { collection } of delta.operations) collections.add(collection);

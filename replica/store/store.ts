@@ -8,12 +8,12 @@ import { inProcessGossip } from '../gossip/in-process.ts';
 import type { OpenPresenceChannel } from '../gossip/presence-channel.ts';
 import type { OpenTraceChannel } from '../gossip/trace-channel.ts';
 import type { CopiedFolder, FetchStore } from '../lmdb/copied-folder.ts';
-import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
+import { type DataFolder, type DataFolderOptions, openDataFolder } from '../lmdb/folder.ts';
 import { removeIncoming, seedOf } from '../lmdb/seed.ts';
 import { bucketOfNamespace } from '../log/bucket.ts';
 import type { Leases } from '../log/leases.ts';
 import type { ReplicaOptions } from '../options.ts';
-import type { RedisSite } from '../redis/site.ts';
+import type { RedisSite, RedisSiteOptions } from '../redis/site.ts';
 import type { Replica } from '../replica.ts';
 import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
@@ -80,15 +80,9 @@ const silent: Logger = { info() {}, warn() {}, error() {} };
  */
 export function openStore(options: StoreOptions): Promise<Store> {
   return openParts(async (closers) => {
-    const { folder: path, redisUrl: url, namespace = 'tideline', name = 'replica', logger = silent } = options;
-    const { turns = processTurns } = options;
-    const kind = url === undefined ? 'EMBEDDED' : 'REPLICA';
-    const folder = path === undefined ? undefined : await openDataFolder({ path, kind, namespace, turns });
-    if (folder !== undefined) closers.defer(() => folder.close());
-    if (folder !== undefined) await removeIncoming(folder);
-    const redis = { namespace, logger, isDurable: options.redisIsDurable };
-    const site = url === undefined ? undefined : (await import('../redis/site.ts')).openRedisSite({ ...redis, url });
-    if (site !== undefined) closers.defer(() => site.close());
+    const { namespace = 'tideline', name = 'replica', logger = silent, turns = processTurns } = options;
+    const folder = await openFolder(options, { namespace, turns }, closers);
+    const site = await openSite(options, { namespace, logger }, closers);
     const recentDocumentBytes = recentDocumentBytesIn(heapBytes);
     const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger, turns };
     if (folder?.embedded && site) {
@@ -110,6 +104,30 @@ export function openStore(options: StoreOptions): Promise<Store> {
     const siteHead = site && (() => site.log.head());
     return { replica, channel, openPresenceChannel, openTraceChannel, usage, leases, memoryLimit, folder, siteHead };
   });
+}
+
+async function openFolder(
+  { folder: path, redisUrl }: StoreOptions,
+  common: Pick<DataFolderOptions, 'namespace' | 'turns'>,
+  closers: AsyncDisposableStack,
+): Promise<DataFolder | undefined> {
+  if (path === undefined) return undefined;
+  const folder = await openDataFolder({ ...common, path, kind: redisUrl === undefined ? 'EMBEDDED' : 'REPLICA' });
+  closers.defer(() => folder.close());
+  await removeIncoming(folder);
+  return folder;
+}
+
+async function openSite(
+  { redisUrl: url, redisIsDurable: isDurable }: StoreOptions,
+  common: Pick<RedisSiteOptions, 'namespace' | 'logger'>,
+  closers: AsyncDisposableStack,
+): Promise<RedisSite | undefined> {
+  if (url === undefined) return undefined;
+  const { openRedisSite } = await import('../redis/site.ts');
+  const site = openRedisSite({ ...common, url, isDurable });
+  closers.defer(() => site.close());
+  return site;
 }
 
 /** A replica closes without waiting for its start, but the copy must be gone before another process has the folder. */

@@ -168,12 +168,14 @@ const awaiting =
   (parent, args, context, info) =>
     awaitable(resolve(parent, args, context, info));
 
+const memberOfPayload: ServerResolver = (payload, _, __, { fieldName }) => memberOfResult(payload, fieldName);
+
 function ofGiven(given: GivenResolver, name: string, guard: Guarding): Resolution {
   if (given.kind === 'shared') return { resolve: shared(given.resolve) };
   if (given.kind === 'server') return { resolve: awaiting(given.resolve) };
   const subscribe = awaiting(guard(given.subscribe));
   const ofEvent = awaiting(guard(given.resolve ?? shownOf));
-  const ofPayload = awaiting(guard(given.resolve ?? ((payload, _, __, { fieldName }) => Object(payload)[fieldName])));
+  const ofPayload = awaiting(guard(given.resolve ?? memberOfPayload));
   return {
     async subscribe(parent, args, context, info) {
       const events = await subscribe(parent, args, context, info);

@@ -68,6 +68,8 @@ function problemOfFiles(error: unknown): string {
   return `its files cannot be deleted yet: ${reason}`;
 }
 
+type DueStep = 'remove' | 'finish';
+
 export class ErasureJob {
   readonly #options: JobOptions;
   readonly #signal: AbortSignal;
@@ -116,18 +118,13 @@ export class ErasureJob {
     if (log !== this.#log)
       for (const name of watched) for await (const { id } of documentsOf(replica, name)) this.#open.add(id);
     this.#log = log;
-    const [removing, forgotten]: [Erasure[], Erasure[]] = [[], []];
+    const due: Record<DueStep, Erasure[]> = { remove: [], finish: [] };
     for (const key of [...this.#open]) {
       const erasure = erasureIn(key, reader.get(erasuresCollection, key));
-      const follows = Number(fieldsOf(reader.get(hubErasuresCollection, key)).removedAt ?? erasure.follows);
-      const isRecent = timers.now() - millisecondsOf(erasure.removedAt) < attachmentLimits.expiredKeepMilliseconds;
-      if (follows !== erasure.follows) await this.#write((writer) => nextRound(writer, key, { follows }));
-      else if (erasure.removed < erasure.round) {
-        if (erasure.problem === null || timers.now() >= (this.#retries.get(key) ?? 0)) removing.push(erasure);
-        else await this.#tellHub(erasure, erasure.problem);
-      } else if (isRecent && this.#mayHaveMissed(erasure)) await this.#write((writer) => nextRound(writer, key));
-      else if (await this.#isJustForgotten(erasure)) forgotten.push(erasure);
+      const step = await this.#prepare(erasure);
+      if (step !== undefined) due[step].push(erasure);
     }
+    const { remove: removing, finish: forgotten } = due;
     if (removing.length > 0 && replica.isWhole)
       await this.#remove(removing).catch(async (error: unknown) => {
         if (isPassing(error) || this.#signal.aborted) throw error;
@@ -135,6 +132,22 @@ export class ErasureJob {
       });
     // Last, so that a bucket that is away keeps no document from being erased.
     if (forgotten.length > 0 && timers.now() >= this.#nextFileRetry) await this.#finish(forgotten);
+  }
+
+  /** Begins another round if the erasure needs one. @returns the step that it takes together with others */
+  async #prepare(erasure: Erasure): Promise<DueStep | undefined> {
+    const { replica, timers } = this.#options;
+    const { key, problem } = erasure;
+    const ofHub = fieldsOf(replica.watches.reader.get(hubErasuresCollection, key));
+    const follows = Number(ofHub.removedAt ?? erasure.follows);
+    const isRecent = timers.now() - millisecondsOf(erasure.removedAt) < attachmentLimits.expiredKeepMilliseconds;
+    if (follows !== erasure.follows) await this.#write((writer) => nextRound(writer, key, { follows }));
+    else if (erasure.removed < erasure.round) {
+      if (problem === null || timers.now() >= (this.#retries.get(key) ?? 0)) return 'remove';
+      await this.#tellHub(erasure, problem);
+    } else if (isRecent && this.#mayHaveMissed(erasure)) await this.#write((writer) => nextRound(writer, key));
+    else if (await this.#isJustForgotten(erasure)) return 'finish';
+    return undefined;
   }
 
   /**

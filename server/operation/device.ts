@@ -53,13 +53,7 @@ export function deviceOperationOf(
   { rightsOf, definitions, logger }: Site,
 ): DeviceOperation | undefined {
   if (!isFromDevice(request)) return undefined;
-  const {
-    seed,
-    matched = {},
-    rows,
-    effects,
-    numbers,
-  }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
+  const { seed, matched = {}, rows, effects, numbers } = membersOf(request.extensions?.device);
   const most = operationLimits.clientNameCharacters;
   if (typeof seed !== 'string' || seed === '' || seed.length > most)
     throw new BadUserInputError('extensions.device.seed', `must be a string of 1 to ${most} characters`);
@@ -78,7 +72,7 @@ export function deviceOperationOf(
     hasMemberships: (collection) => soughtCollections(definitions.collections).has(collection),
     warnOf: (doubt, { collection, id }) => logger.warn({ collection, id }, warnings[doubt]),
   };
-  const { awaited, listsSkips }: Readonly<Record<string, unknown>> = Object(request.extensions?.causality);
+  const { awaited, listsSkips } = membersOf(request.extensions?.causality);
   const caller = { isUnlimited: rights.isUnlimited, isWaiting: awaited === true, listsSkips: listsSkips === true };
   return new DeviceOperation({
     seed,
@@ -91,3 +85,5 @@ export function deviceOperationOf(
     observer: effects === undefined ? undefined : new EffectCheck(checkedEffects(effects, definitions), caller),
   });
 }
+
+const membersOf = (given: unknown): Readonly<Record<string, unknown>> => (isRecord(given) ? given : {});

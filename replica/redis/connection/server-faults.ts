@@ -26,6 +26,10 @@ export const fieldsOf = (info: string): ReadonlyMap<string, string> =>
 
 /** @param reply of CONFIG GET: names and values by turns, or an object, by the version of the protocol */
 export function settingsOf(reply: unknown): ReadonlyMap<string, string> {
-  const texts = Array.isArray(reply) ? reply.map(String) : Object.entries(Object(reply)).flat().map(String);
+  const texts = Array.isArray(reply)
+    ? reply.map(String)
+    : Object.entries(reply ?? {})
+        .flat()
+        .map(String);
   return new Map(texts.flatMap((name, index) => (index % 2 === 0 ? [[name, texts[index + 1] ?? ''] as const] : [])));
 }

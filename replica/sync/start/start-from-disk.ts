@@ -58,7 +58,7 @@ export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix
   // A replica with Redis can replace a damaged checkpoint by the snapshot, so it looks for damage before anybody reads.
   const prefix = await loadKept(parts, parts.log.storage === 'EMBEDDED');
   if (!prefix) return undefined;
-  const { log, timers, journaled, signal } = parts;
+  const { timers, journaled, signal } = parts;
   // Journaled transactions are only shown over a state that has everything that they saw.
   const mayStartAlone = journaled.every(
     ({ context }) => context.log === prefix.head.log && context.position <= prefix.head.position,
@@ -71,17 +71,7 @@ export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix
   while (!signal.aborted) {
     try {
       const manifest = await readManifest(parts);
-      try {
-        await readTail(parts, prefix);
-        checkFormat(log.format, parts.reads);
-      } catch (error) {
-        if (!(error instanceof LoadInterrupted)) throw error;
-        const { generation } = (await readManifest(parts)) ?? {};
-        // If the snapshot lacks something that this replica has, the site may have lost writes. Start with them, and
-        // rejoin.
-        if (generation && isWithin(prefix.origins, generation.origins)) return undefined;
-      }
-      return { prefix, manifest, missing: undefined, isReached: true };
+      return (await catchUp(parts, prefix)) ? { prefix, manifest, missing: undefined, isReached: true } : undefined;
     } catch (error) {
       if (!(error instanceof LogUnavailableError)) throw error;
       parts.host.waitsFor(`waiting for Redis: ${error.message}`);
@@ -90,6 +80,21 @@ export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix
     await pause(timers, backoff.next());
   }
   return undefined;
+}
+
+/** @returns false if the log does not continue the prefix, and the site's snapshot has all that the prefix has */
+async function catchUp(parts: DiskStartParts, prefix: Prefix): Promise<boolean> {
+  try {
+    await readTail(parts, prefix);
+    checkFormat(parts.log.format, parts.reads);
+    return true;
+  } catch (error) {
+    if (!(error instanceof LoadInterrupted)) throw error;
+    const { generation } = (await readManifest(parts)) ?? {};
+    // If the snapshot lacks something that this replica has, the site may have lost writes. Start with them, and
+    // rejoin.
+    return !(generation && isWithin(prefix.origins, generation.origins));
+  }
 }
 
 /**
