@@ -1,6 +1,6 @@
 /** A network file system does not keep mapped files consistent, and the folder's lock cannot see another machine. */
 import { statfs } from 'node:fs/promises';
-import { ConfigurationError } from '../../common/errors.ts';
+import { ConfigurationError } from '../errors.ts';
 
 /** By the numbers of statfs(2) on Linux. */
 const networkFileSystems: ReadonlyMap<number, string> = new Map([
