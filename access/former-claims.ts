@@ -38,6 +38,17 @@ function guardedClaims(present: ValueObject, former: FormerClaims, above: Path):
   return guarded;
 }
 
+/** Without all that is not at one of the keypaths. */
+export function formerClaimsAt(former: FormerClaims, paths: readonly Path[]): FormerClaims {
+  return Object.fromEntries(
+    Object.entries(former).flatMap(([name, claim]) => {
+      const below = paths.flatMap(([first, ...rest]) => (first === name ? [rest] : []));
+      if (below.some(({ length }) => length === 0)) return [[name, claim]];
+      return below.length > 0 && isRecord(claim) ? [[name, formerClaimsAt(claim, below)]] : [];
+    }),
+  );
+}
+
 /** The principal for a write's fields and resolvers. Reading one of its changed claims throws a ClaimChangedError. */
 export function withFormerClaims(principal: Principal, former: FormerClaims | undefined): Principal {
   if (former === undefined) return principal;

@@ -33,3 +33,6 @@ export const cookieUserIn = (authorization: string): string => authorization.sli
 
 export const subjectIn = (authorization: string): string =>
   decodeURIComponent(authorization.slice(scheme.length + subjectPrefix.length));
+
+/** The member of a write's `causality.claims` that has the `sealedClaims` of its device's manifest. */
+export const sealedClaimsName = '__sealed';

@@ -60,6 +60,8 @@ export interface Context {
   readonly inspection?: (() => Inspection) | undefined;
   /** Checks which collections the scopes of a device may read, if the server runs only trusted documents. */
   readonly documents?: { checkScope(principal: Principal, collection: string, key: string): void } | undefined;
+  /** For `Manifest.sealedClaims`. Undefined in jobs. */
+  readonly sealClaims?: ((principal: Principal) => Promise<string> | undefined) | undefined;
   readonly heap?: SubscriptionRoom | undefined;
   /** The context of Yoga and Envelop plugins, for custom resolvers. Undefined on a server without plugins. */
   readonly ofPlugins?: object | undefined;

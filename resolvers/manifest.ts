@@ -135,6 +135,8 @@ export interface Manifest {
   readonly reserves?: readonly { readonly collection: string; readonly path: Path; readonly size: number }[];
   /** With `roles`, all that outlast a token. Otherwise those that `onCreate` and `onWrite` take, and `knownClaims`. */
   readonly claims: Json;
+  /** All lasting claims of a cookie, encrypted, if the app has not named each. A queued write sends them back. */
+  readonly sealedClaims?: string;
   /** Given if the schema has shared resolvers, and the user has no cookie. */
   readonly roles?: readonly string[];
   /**

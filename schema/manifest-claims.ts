@@ -20,7 +20,10 @@ interface User {
   readonly principal: Principal;
 }
 
-const namedClaims = ({ deviceClaims = [] }: Definitions): readonly string[] => ['sub', ...deviceClaims];
+export const namedClaims = ({ deviceClaims = [] }: Definitions): readonly string[] => ['sub', ...deviceClaims];
+
+export const hasUnnamedClaims = ({ definitions, principal }: User): boolean =>
+  Object.keys(lastingClaims(principal.claims)).some((name) => !namedClaims(definitions).includes(name));
 
 /** The fields whose `onCreate` or `onWrite` takes a claim that this user's device must not get. */
 export function fieldsOfWithheldClaims(definition: CollectionDefinition, user: User): readonly Path[] {

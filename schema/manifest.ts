@@ -19,7 +19,7 @@ import { partsOf as partsOfSequence } from '../resolvers/constraints/sequences.t
 import type { Manifest } from '../resolvers/manifest.ts';
 import { shared } from '../resolvers/sync/shared-json.ts';
 import { hasSharedResolvers, isCustomField } from './extension.ts';
-import { fieldsOfWithheldClaims, manifestClaims } from './manifest-claims.ts';
+import { fieldsOfWithheldClaims, manifestClaims, namedClaims } from './manifest-claims.ts';
 import { claimsUsedBy, manifestCollection, type SeenCollection } from './manifest-collections.ts';
 import { manifestTypes } from './manifest-types.ts';
 
@@ -32,7 +32,10 @@ export interface ManifestOptions {
   readonly collections: Iterable<string>;
   /** The custom mutations that the device would queue. */
   readonly mutations: Iterable<string>;
+  readonly sealedClaims?: string | undefined;
 }
+
+type Viewer = Pick<ManifestOptions, 'definitions' | 'principal' | 'rights'>;
 
 /** What users with the same roles have in common. */
 interface SharedPart {
@@ -54,6 +57,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     isAdmin: principal.isAdmin,
     isUnlimited: rights.isUnlimited,
     ...manifestClaims(options, claims, hasSharedResolvers(options.schema) || options.definitions.roles !== undefined),
+    ...(options.sealedClaims && { sealedClaims: options.sealedClaims }),
     ...(options.definitions.history && { canUndo: true as const }),
     ...(!options.definitions.api.maskErrors && { showsErrors: true as const }),
     ...(unreadable.length > 0 && { unreadable }),
@@ -68,18 +72,31 @@ function reservesIn(collection: string, { definitions, principal, rights }: Mani
   return keys.map((key) => ({ collection, path: partsOfSequence(key).path, size: key.reserve ?? 0 }));
 }
 
+function seenCollection(definition: CollectionDefinition, viewer: Viewer): SeenCollection {
+  const { rights } = viewer;
+  return {
+    definition,
+    hidden: rights.hidden(definition.name),
+    masked: maskedPaths(rights.masks(definition.name)),
+    hidesUndefined: rights.undefinedFields(definition.name) !== undefined,
+    withheld: fieldsOfWithheldClaims(definition, viewer),
+  };
+}
+
+/** The claims of a cookie that some manifest of its user has. */
+export function toldClaimPaths(viewer: Viewer): readonly Path[] {
+  const { definitions } = viewer;
+  const served = definitions.collections.filter(({ api }) => api !== false);
+  const ofFields = served.flatMap((definition) => claimsUsedBy(seenCollection(definition, viewer)));
+  return [...namedClaims(definitions).map((name) => [name]), ...ofFields];
+}
+
 function sharedPart(options: ManifestOptions): SharedPart {
   const { schema, definitions, principal, rights } = options;
   const [scoped, asked] = [new Set(options.collections), new Set(options.mutations)];
   const seen = definitions.collections
     .filter((one) => one.api !== false && (rights.isUnlimited || scoped.has(one.name) || hasRuleFor(one, principal)))
-    .map((definition) => ({
-      definition,
-      hidden: rights.hidden(definition.name),
-      masked: maskedPaths(rights.masks(definition.name)),
-      hidesUndefined: rights.undefinedFields(definition.name) !== undefined,
-      withheld: fieldsOfWithheldClaims(definition, options),
-    }));
+    .map((definition) => seenCollection(definition, options));
   const mutations = Object.values(schema.getMutationType()?.getFields() ?? {})
     .filter((field) => asked.has(field.name) && isCustomField(field))
     .map(({ name }) => name);

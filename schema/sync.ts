@@ -106,19 +106,22 @@ export function addSync(builder: Builder): void {
         amends: t.arg.string({ description: 'Adds `scopes` to the open sync of this name, and then ends.' }),
         without: t.arg.idList({ description: 'With `amends`: the keys of the scopes that leave.' }),
       },
-      subscribe: (_, args, context, info) =>
-        openSync(args, context, {
+      async subscribe(_, args, context, info) {
+        const sealing = context.sealClaims?.(context.principal);
+        const sealedClaims = sealing && (await sealing);
+        return await openSync(args, context, {
           identity: info.schema,
           typedWhere: (definition, where) => typedWhere(definition, where, context.definitions, info),
           typedOrderBy: (definition, orderBy) => typedOrderBy(definition, orderBy, info),
           asksForManifest: selectedFields(info, []).has('manifest'),
           manifest(collections) {
             const { definitions, principal, replica } = context;
-            const named = { collections, mutations: args.mutations ?? [] };
+            const named = { collections, mutations: args.mutations ?? [], sealedClaims };
             const made = manifestOf({ schema: info.schema, definitions, principal, rights: replica.rights, ...named });
             return made.hash === args.manifest ? undefined : made;
           },
-        }),
+        });
+      },
       resolve(made) {
         made.source.taken(made);
         return made;

@@ -144,6 +144,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: AsyncDispo
       },
     },
     inspection: () => inspector,
+    random: system.random,
     deprecations,
     now: timers.now,
     tracer: parts.tracing?.operations,

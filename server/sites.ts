@@ -8,6 +8,7 @@ import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
 import { needDeciders } from './deciders/key-scope.ts';
 import { Duplicates } from './duplicates.ts';
+import { claimsKeyScope, openClaimsKey } from './execution/claim-seals.ts';
 import { isLoopback } from './http/origin-policy.ts';
 import { keepEndedSessions } from './identity/ended-sessions.ts';
 import { spokeSecretOf } from './identity/spoke-tokens.ts';
@@ -76,7 +77,9 @@ export function openSites(
   const isReady = () => attachments.isReady;
   const passes = openPasses(parts);
   const admitting = { definitions, identity, secret, isSpoke: hub !== undefined, replica, isReady };
-  const admission = new Admission({ ...admitting, passScope: passes.scope });
+  const takesCookies = configuration.identity.authenticate !== undefined;
+  const identityScope = [...passes.scope, ...(takesCookies ? [claimsKeyScope] : [])];
+  const admission = new Admission({ ...admitting, identityScope });
   const spokes = new SpokeSockets({ ...common, admission, dismissals, audit });
   const closing = new AbortController();
   closers.defer(() => closing.abort());
@@ -111,6 +114,8 @@ export function openSites(
         jobs.run('requests', (signal) => sweepRequests(upkeep, signal));
         if (collections.withDependents.size > 0) jobs.run('cascades', (signal) => completeCascades(upkeep, signal));
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
+        if (takesCookies)
+          await openClaimsKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksClaimsKey));
         await passes.start();
       }
       if (problem === undefined) startDeciding(parts, jobs);
@@ -137,6 +142,7 @@ function startDeciding(parts: SiteParts, jobs: Pick<Jobs, 'run' | 'runHere'>): v
 
 export const lacksTls = (url: string): boolean => url.startsWith('http:') && !isLoopback(new URL(url).hostname);
 
+const lacksClaimsKey = "the key of cookies' claims could not be written: a device's first sync tries again";
 const lacksKey = 'the key for the receipts of attachments could not be made; the next start tries again';
 
 const withoutTls =

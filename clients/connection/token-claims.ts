@@ -17,7 +17,8 @@ function decodePayload(accessToken: string): Claims | undefined {
   const [, payload = '', ...rest] = accessToken.split('.');
   if (rest.length !== 1) return undefined;
   try {
-    return Object(JSON.parse(textOfBase64Url(payload)));
+    const claims: unknown = JSON.parse(textOfBase64Url(payload));
+    return isRecord(claims) ? claims : undefined;
   } catch {
     return undefined;
   }

@@ -10,6 +10,7 @@
  * A refusal is not final if the write has overtaken an older write, which it may need.
  * A write that a disconnected replica cannot take is deferred: it lets others overtake it, and keeps its key.
  */
+import { isRecord } from '../../common/is-record.ts';
 import { erasureIn, unlessErased } from '../connection/refused-writes.ts';
 import {
   BlockedError,
@@ -90,10 +91,10 @@ const skipProblem =
 /** V140. A skipped operation is committed, but is listed like a refused one, so that its user keeps the input. */
 function committed(write: OutboxWrite, verdict: Verdict & { kind: 'accepted' }): OutboxWrite {
   const { token, answer } = verdict;
-  const { data, extensions } = Object(answer);
-  if (!verdict.isSkipped && !extensions?.skipped)
+  const { data, extensions } = isRecord(answer) ? answer : {};
+  if (!verdict.isSkipped && !(isRecord(extensions) && extensions.skipped))
     return { ...write, state: 'accepted', acceptedAt: token ?? write.acceptedAt, errors: undefined };
-  const skip = { code: 'SKIPPED', retry: 'never', ...(data && { result: { data } }) };
+  const skip = { code: 'SKIPPED', retry: 'never', ...(isRecord(data) && { result: { data } }) };
   const errors = [{ message: skipProblem, extensions: skip }];
   return { ...write, state: 'refused', acceptedAt: undefined, lease: undefined, errors };
 }

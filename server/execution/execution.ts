@@ -4,6 +4,7 @@
  */
 
 import type { GraphQLError } from 'graphql';
+import type { FormerClaims } from '../../access/former-claims.ts';
 import type { Principal } from '../../access/principal.ts';
 import { explainRefusal, type Refusal } from '../../access/refusals.ts';
 import { seen } from '../../access/sight.ts';
@@ -30,6 +31,7 @@ import type { OperationTrace } from '../operation/trace.ts';
 import type { Admissions } from '../subscriptions/admissions.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscriptions/subscriptions.ts';
+import { ClaimSeals, type ClaimSealsOptions } from './claim-seals.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
 import { IndexPatience } from './index-patience.ts';
 import type { LogEnd } from './log-end.ts';
@@ -57,7 +59,7 @@ export interface OperationTracer {
   begin(operation: Operation | undefined, request: OperationRequest): OperationTrace | undefined;
 }
 
-export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, TrialOptions {
+export interface ExecutionOptions extends RunnerOptions, ClaimSealsOptions, ExplainerOptions, TrialOptions {
   readonly documents: PersistedDocuments;
   readonly presence: Presence;
   readonly observer: ExecutionObserver;
@@ -88,6 +90,7 @@ export class Execution {
   readonly roles: PresentRoles;
   readonly #options: ExecutionOptions;
   readonly #preparer: Preparer;
+  readonly #claimSeals: ClaimSeals;
   readonly #runner: Runner;
   readonly #mutations: Mutations;
   readonly #presence: PresenceOperations;
@@ -102,7 +105,8 @@ export class Execution {
     this.#options = options;
     this.roles = presentRoles(options.definitions, options.replica);
     this.#preparer = new Preparer(options);
-    this.#runner = new Runner(options);
+    this.#claimSeals = new ClaimSeals(options);
+    this.#runner = new Runner({ ...options, sealClaims: (principal) => this.#claimSeals.seal(principal) });
     this.#mutations = new Mutations(options, this.#runner);
     this.#presence = new PresenceOperations(options, this.#runner);
     this.#explainer = new Explainer(options);
@@ -284,9 +288,10 @@ export class Execution {
     this.#options.spending?.admit(operation, request);
     const judged = earlier && withLastContact(earlier, request, this.#options.now());
     const write = judged && this.#writeOf(judged, request);
+    const claims = judged && formerClaimsOf(judged, request.principal);
     const run = () =>
       this.#runner.metered(request, () =>
-        isMutation ? this.#mutate(operation, request, write) : this.#query(operation, request),
+        isMutation ? this.#mutate(operation, request, write, claims) : this.#query(operation, request),
       );
     const work = () => this.roles.ready(request.principal)?.then(run) ?? run();
     const based =
@@ -301,15 +306,21 @@ export class Execution {
     return runAfterOwnWrites({ replica, logEnd }, operation, request, work);
   }
 
-  #mutate(operation: Operation, request: OperationRequest, write: EarlierWrite | undefined): Promise<Result> {
+  #mutate(
+    operation: Operation,
+    request: OperationRequest,
+    write: EarlierWrite | undefined,
+    claims: FormerClaims | undefined,
+  ): Promise<Result> {
     actAs(request, this.roles.ofWriter(request.principal));
+    // The replica now has the version that the device has seen, and so the key of its claims.
+    if (claims) request.formerClaims = this.#claimSeals.formerClaimsIn(claims, request.principal);
     return this.#mutations.run(operation, request, write);
   }
 
   #writeOf(earlier: EarlierRequest, request: OperationRequest): EarlierWrite {
     const { spokes, hub } = this.#options.replica;
     const isAtLinkedSite = spokes.collections !== undefined || hub.status !== undefined;
-    if (earlier.claims) request.formerClaims = formerClaimsOf(earlier, request.principal);
     return earlierWriteOf({ ...earlier, isAtLinkedSite }, request.principal, this.#replacedBy(request));
   }
 

@@ -51,6 +51,7 @@ export interface RunnerOptions {
   /** A function, as an inspection reads the execution that has this runner. */
   readonly inspection?: () => Inspection;
   readonly documents?: Context['documents'];
+  readonly sealClaims?: Context['sealClaims'];
   readonly heap?: SubscriptionRoom | undefined;
 }
 
@@ -135,6 +136,7 @@ export class Runner {
       isRoaming: isRoaming(request),
       inspection: this.#options.inspection,
       documents: this.#options.documents,
+      sealClaims: this.#options.sealClaims,
       heap: this.#options.heap,
       ofPlugins: request.ofPlugins,
       warnings: warns ? new Warnings(shown, definitions) : undefined,

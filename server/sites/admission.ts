@@ -24,8 +24,8 @@ export interface AdmissionOptions {
   readonly replica: Replica;
   /** Whether it serves requests, and so knows the ended sessions. */
   readonly isReady: () => boolean;
-  /** What a spoke needs to check offline passes; empty if the hub gives none. */
-  readonly passScope: readonly SharedCollection[];
+  /** What a spoke needs to check offline passes, and the sealed claims of cookies. */
+  readonly identityScope: readonly SharedCollection[];
 }
 
 export type AdmittedSpoke = Spoke & SpokeToken;
@@ -70,9 +70,9 @@ export class Admission {
 
   /** Records what a spoke decides, before its link opens. @throws {StoreUnavailableError} */
   async enrolled(spoke: AdmittedSpoke): Promise<AdmittedSpoke> {
-    const { definitions, replica, passScope } = this.#options;
+    const { definitions, replica, identityScope } = this.#options;
     await enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope), writtenMinimums(definitions, spoke.scope));
-    const gained = [...erasureScopeOf(spoke.name), guardedFieldsFor(spoke.scope), ...passScope];
+    const gained = [...erasureScopeOf(spoke.name), guardedFieldsFor(spoke.scope), ...identityScope];
     return { ...spoke, scope: [...scopeWithKeys(definitions, spoke), ...gained] };
   }
 

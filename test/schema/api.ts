@@ -148,6 +148,7 @@ export async function openApi(
     }),
     observer: { finished: () => {}, subscriptions: () => {} },
     rightsOf,
+    random: randomBytes,
     viewedAs: () => anonymous,
     elapsed,
     now: Date.now,

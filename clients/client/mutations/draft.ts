@@ -93,7 +93,7 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
     order,
     needsFootprint ? { files, footprint, ...(hasNoEffect && { hasNoEffect }) } : {},
   );
-  const claims = presentClaims(queue.outbox.connection, session.store.copy.manifest?.manifest.claims);
+  const claims = presentClaims(queue.outbox.connection, session.store.copy.manifest?.manifest);
   return {
     ...write,
     claims,

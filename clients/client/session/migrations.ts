@@ -72,7 +72,7 @@ export function migrateStoredOperations(parts: MigrationParts, store: WriteStore
 export async function addClaims(store: WriteStore, storage: DeviceStorage): Promise<void> {
   const keys = [...store.writes.values()].flatMap((write) => (write.claims || isJudged(write) ? [] : write.key));
   const stored = keys.length > 0 ? await storedManifest(storage).catch(ignore) : undefined;
-  const claims = toldClaims(stored?.manifest.claims);
+  const claims = stored && toldClaims(stored.manifest);
   if (claims) await store.update(keys, (writes) => new Map(writes.map((write) => [write.key, { ...write, claims }])));
 }
 

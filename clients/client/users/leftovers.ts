@@ -38,7 +38,7 @@ async function deleteFilesBeyond(part: DeviceStorage, unsent: readonly OutboxWri
 async function keepOnlySchema(part: DeviceStorage): Promise<void> {
   const stored = await storedManifest(part);
   if (!stored?.hash) return;
-  const { roles, cookie, ...manifest } = stored.manifest;
+  const { roles, cookie, sealedClaims, ...manifest } = stored.manifest;
   const text = JSON.stringify({ hash: '', manifest: { ...manifest, claims: {} } });
   await part.update([], () => new Map([[manifestKey, text]]));
 }

@@ -25,7 +25,8 @@ const newText = () => `text ${++count}`;
 async function holdersOf(text: string): Promise<string[]> {
   const rows = '(where: { text: { eq: $text } }) { nodes { org } }';
   const query = `query ($text: String!) { notes${rows} tickets${rows} }`;
-  const { notes, tickets } = Object((await server.ask(query, { text }, bearer(adminSecret))).data);
+  const { data } = await server.ask(query, { text }, bearer(adminSecret));
+  const { notes, tickets } = data as Record<'notes' | 'tickets', { nodes: { org: string }[] }>;
   return [...notes.nodes, ...tickets.nodes].map(({ org }) => org);
 }
 
