@@ -5,6 +5,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { ConfigurationError } from '../../common/errors.ts';
 import { renameWithRetries } from '../../common/files/rename.ts';
+import { textOfEnvFile } from '../../server/config/env-files.ts';
 import { checkedOrigin, checkedSender, checkedSmtpUrl } from '../production/addresses.ts';
 import { type Deployment, productionSettings } from '../production/production-settings.ts';
 
@@ -29,7 +30,7 @@ export const command = new Command('env')
       sender: mailFrom === undefined ? undefined : checkedSender(mailFrom),
       packages: await packagesOfApp(),
     };
-    const { text, newSecrets } = productionSettings(deployment, await formerText());
+    const { text, newSecrets } = productionSettings(deployment, formerText());
     await savePrivately(text);
     if (existsSync('Caddyfile')) await writeFile(caddyFile, `PUBLIC_URL=${deployment.origin}\n`);
     console.log(reportOf(deployment, newSecrets));
@@ -43,12 +44,12 @@ async function packagesOfApp(): Promise<readonly string[]> {
   return Object.keys({ ...dependencies, ...devDependencies });
 }
 
-/** @throws {ConfigurationError} the file cannot be read as UTF-8, so its secrets would seem to be missing */
-async function formerText(): Promise<string | undefined> {
+/** @throws {ConfigurationError} the server could not read the file either, and its secrets would seem to be missing */
+function formerText(): string | undefined {
   if (!existsSync(file)) return undefined;
-  const text = await readFile(file, 'utf8');
-  if (text.includes('\0')) throw new ConfigurationError([`${file}: save the file as UTF-8, not as UTF-16`]);
-  return text;
+  const read = textOfEnvFile(file);
+  if ('fault' in read) throw new ConfigurationError([read.fault]);
+  return read.text;
 }
 
 /** The new file replaces the old one at once, so that a full disk cannot cost the secrets. */

@@ -49,10 +49,16 @@ function addToProcess(variables: Environment): void {
 /** Python's virtual environments are often folders called `.env`. */
 const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
 
-function readEnvFile(path: string, environment: Environment): EnvFiles {
+/** @throws {ConfigurationError} the file cannot be read */
+export function textOfEnvFile(path: string): { readonly text: string } | { readonly fault: string } {
   const text = decodeEnvFile(bytesOf(path));
-  if (text.includes('\0')) return { variables: {}, faults: [`${basename(path)}: save the file as UTF-8`] };
-  const lines = linesInEffect(envLinesIn(text), environment);
+  return text.includes('\0') ? { fault: `${basename(path)}: save the file as UTF-8` } : { text };
+}
+
+function readEnvFile(path: string, environment: Environment): EnvFiles {
+  const read = textOfEnvFile(path);
+  if ('fault' in read) return { variables: {}, faults: [read.fault] };
+  const lines = linesInEffect(envLinesIn(read.text), environment);
   return {
     variables: Object.fromEntries(lines.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]]))),
     faults: lines.flatMap((line) => faultOf(line, basename(path))),

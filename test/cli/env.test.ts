@@ -66,6 +66,15 @@ describe('tideline env', () => {
     expect(parseEnv(readFileSync(file, 'utf8'))).toMatchObject(settings);
   });
 
+  it.each([
+    ['UTF-16', Buffer.from('\uFEFFADMIN_SECRET=mïne\r\n', 'utf16le')],
+    ['big-endian UTF-16', Buffer.from('\uFEFFADMIN_SECRET=mïne\r\n', 'utf16le').swap16()],
+  ])('keeps the secrets of a file in %s, which the server reads too', (_, former) => {
+    const { env, file } = newApp({ 'package.json': '{}', 'production.env': former });
+    expect(env('app.example.org').stdout).toContain('New secrets: JWT_SECRET.');
+    expect(parseEnv(readFileSync(file, 'utf8'))).toMatchObject({ ADMIN_SECRET: 'mïne' });
+  });
+
   it('writes nothing outside an app, or over a file that it cannot read', () => {
     const former = Buffer.from('ADMIN_SECRET=mine', 'utf16le');
     const { cwd, env, file } = newApp({ 'production.env': former });
