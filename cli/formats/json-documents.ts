@@ -28,39 +28,63 @@ export async function* jsonDocuments(
   layout: JsonLayout,
   reading: Reading,
 ): AsyncGenerator<Item> {
-  const { format, single, from, to = Number.POSITIVE_INFINITY } = reading;
   const splitter = splitterOf(layout, reading);
-  let count = 0;
-  /** The first document waits for a second one if it looks like the wrapper of a list. */
-  let suspect: { readonly item: Item; readonly path: Path } | undefined;
-  const itemsOf = function* (pieces: Iterable<Piece>): Generator<Item> {
-    for (const piece of pieces) {
-      count += 1;
-      if (suspect !== undefined) yield suspect.item;
-      suspect = undefined;
-      const number = piece.element ?? piece.line;
-      if (number < from || number > to) continue;
-      const content = contentOf(piece, reading);
-      if (content === undefined) continue;
-      const item = { number, content };
-      const mayWrap = count === 1 && layout === 'sequence' && single !== true && format !== 'dynamodb';
-      const path = mayWrap && 'document' in item.content ? wrappedIn(item.content.document, reading) : undefined;
-      if (path === undefined) yield item;
-      else suspect = { item, path };
-    }
-  };
+  const items = new Items(layout, reading);
   let followsReturn = false;
   for await (const text of texts) {
     const lines: string = followsReturn && text.startsWith('\n') ? text.slice(1) : text;
     if (text !== '') followsReturn = text.endsWith('\r');
-    for (const item of itemsOf(splitter.write(lines.replace(/\r\n?/g, '\n')))) yield item;
+    for (const item of items.of(splitter.write(lines.replace(/\r\n?/g, '\n')))) yield item;
   }
-  yield* itemsOf(splitter.end());
-  if (suspect === undefined) return;
-  const flag = `--list ${quoted(formatKeypath(suspect.path) || '.')}`;
-  throw new Error(
-    `line ${suspect.item.number}: the file is one object that wraps others: import those with ${flag}, or the object itself with --single`,
-  );
+  yield* items.of(splitter.end());
+  items.end();
+}
+
+/** Makes the items of one file from its pieces. */
+class Items {
+  readonly #reading: Reading;
+  /** True until the first piece of a file that may be one wrapper of a list. */
+  #mayWrap: boolean;
+  /** The first document waits for a second one if it looks like such a wrapper. */
+  #suspect: { readonly item: Item; readonly path: Path } | undefined;
+
+  constructor(layout: JsonLayout, reading: Reading) {
+    this.#reading = reading;
+    this.#mayWrap = layout === 'sequence' && reading.single !== true && reading.format !== 'dynamodb';
+  }
+
+  *of(pieces: Iterable<Piece>): Generator<Item> {
+    for (const piece of pieces) {
+      if (this.#suspect !== undefined) yield this.#suspect.item;
+      const item = itemOf(piece, this.#reading);
+      this.#suspect = item && this.#mayWrap ? suspectOf(item, this.#reading) : undefined;
+      this.#mayWrap = false;
+      if (item !== undefined && this.#suspect === undefined) yield item;
+    }
+  }
+
+  /** @throws {Error} the only document looks like a wrapper */
+  end(): void {
+    if (this.#suspect === undefined) return;
+    const { item, path } = this.#suspect;
+    const flag = `--list ${quoted(formatKeypath(path) || '.')}`;
+    throw new Error(
+      `line ${item.number}: the file is one object that wraps others: import those with ${flag}, or the object itself with --single`,
+    );
+  }
+}
+
+/** Undefined for a piece that is left out. */
+function itemOf(piece: Piece, reading: Reading): Item | undefined {
+  const { from, to = Number.POSITIVE_INFINITY } = reading;
+  const number = piece.element ?? piece.line;
+  const content = number < from || number > to ? undefined : contentOf(piece, reading);
+  return content && { number, content };
+}
+
+function suspectOf(item: Item, reading: Reading) {
+  const path = 'document' in item.content ? wrappedIn(item.content.document, reading) : undefined;
+  return path && { item, path };
 }
 
 /** Undefined for an item that the file marks as deleted. */

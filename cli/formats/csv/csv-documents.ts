@@ -12,7 +12,7 @@ import { Column } from './csv-column.ts';
 import { headingOf } from './csv-header.ts';
 import { headingsOf } from './csv-headings.ts';
 import { nameInFlag } from './csv-kinds.ts';
-import { hasEscapes, isBlank, type Row } from './csv-rows.ts';
+import { type CellKind, hasEscapes, isBlank, type Row } from './csv-rows.ts';
 import { type ColumnTable, emptyTextsOf, misfitOf, surveyed } from './csv-survey.ts';
 import { type Table, valueRows } from './csv-table.ts';
 
@@ -127,22 +127,34 @@ function contentOf(row: Row, table: ColumnTable): Item['content'] {
   const misfit = misfitOf(row, table);
   if (misfit !== undefined) return { problem: misfit, flag: row.flag };
   const document: Record<string, unknown> = Object.create(null);
+  const isEscaped = table.dialect !== undefined && hasEscapes(table.dialect);
   for (let index = 0; index < row.width; index += 1) {
     const [column, written = '', kind] = [table.columns[index], row.cells[index], row.kinds?.[index]];
     if (column === undefined || (isBlank(written) && !column.takesBlank(kind))) continue;
-    const cell = table.dialect && hasEscapes(table.dialect) ? unescaped(written) : written;
-    const { name, path } = column.heading;
-    try {
-      const value = written === '' ? '' : column.read(cell, kind);
-      if (value instanceof Doubt) return { problem: `${name}: ${value.message}`, flag: value.flag };
-      if (value === undefined) return { problem: `${name}: ${shown(cell)} is ${faultOf(column, cell)}` };
-      put(document, path, value);
-    } catch (error) {
-      if (error instanceof JsonProblem) return { problem: `${name}: ${error.message}`, flag: error.flag };
-      throw error;
-    }
+    const fault = putCell(document, column, isEscaped ? unescaped(written) : written, kind);
+    if (fault !== undefined) return fault;
   }
   return { document };
+}
+
+/** @returns why the cell has no value, if so */
+function putCell(
+  document: Record<string, unknown>,
+  column: Column,
+  cell: string,
+  kind: CellKind | undefined,
+): Item['content'] | undefined {
+  const { name, path } = column.heading;
+  try {
+    const value = cell === '' ? '' : column.read(cell, kind);
+    if (value instanceof Doubt) return { problem: `${name}: ${value.message}`, flag: value.flag };
+    if (value === undefined) return { problem: `${name}: ${shown(cell)} is ${faultOf(column, cell)}` };
+    put(document, path, value);
+    return undefined;
+  } catch (error) {
+    if (error instanceof JsonProblem) return { problem: `${name}: ${error.message}`, flag: error.flag };
+    throw error;
+  }
 }
 
 function faultOf({ heading, field }: Column, cell: string): string {

@@ -46,34 +46,16 @@ export const emptyTextsOf = ({ cells, kinds = [] }: Row, { columns }: ColumnTabl
 export async function surveyed(table: ColumnTable, reading: Reading): Promise<SurveyedTable> {
   const escapes = new Escapes(table, reading);
   const unnamed = new UnnamedColumns(table);
-  let fitting = 0;
-  let misfits = 0;
-  let firstMisfit: string | undefined;
-  let emptyTextLine: number | undefined;
-  let last: Row | undefined;
+  const rows = new FittingRows(table);
   for await (const row of valueRows(table, reading)) {
     reading.stopped.throwIfAborted();
     escapes.see(row);
     const misfit = misfitOf(row, table);
     unnamed.see(row, misfit === undefined);
-    if (row.damage !== undefined) continue;
-    if (misfit !== undefined) {
-      misfits += 1;
-      firstMisfit ??= `line ${row.line}: ${misfit}`;
-      continue;
-    }
-    fitting += 1;
-    last = row;
-    if (emptyTextLine === undefined && emptyTextsOf(row, table).length > 0) emptyTextLine = row.line;
-    for (const [index, cell] of row.cells.entries()) {
-      if (!isBlank(cell)) table.columns[index]?.see(cell, row.line, row.kinds?.[index]);
-    }
+    if (misfit === undefined) rows.see(row);
+    else if (row.damage === undefined) rows.seeMisfit(row, misfit);
   }
-  if (misfits > fitting) {
-    const remedy =
-      'give the line of the header with --header, the separator with --separator, or the names with --columns';
-    throw new Error(`${firstMisfit}, and most rows are like it: ${remedy}`);
-  }
+  rows.checkMostFit();
   const { columns, isNumbered } = unnamed.settle(reading);
   const open = new Map<string, string>();
   const kept = columns.filter((each) => each !== undefined);
@@ -84,21 +66,63 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
   }
   const { dialect, question } = escapes.settle();
   if (question !== undefined) open.set('--escapes', question);
-  if (last !== undefined && fitting > 1 && reading.to === undefined && sumsUp(last)) {
+  const total = reading.to === undefined ? rows.totalLine : undefined;
+  if (total !== undefined)
     open.set(
       '--to',
-      `line ${last.line} looks like a total: leave it out with --to ${last.line - 1}, or import it with --to ${last.line}`,
+      `line ${total} looks like a total: leave it out with --to ${total - 1}, or import it with --to ${total}`,
     );
-  }
   return {
     ...table,
     dialect,
     columns,
     isNumbered,
     questions,
-    emptyTextLine,
+    emptyTextLine: rows.emptyTextLine,
     problems: [...openKinds, ...open.values()],
   };
+}
+
+/** Shows the columns the rows that fit the header, and counts those that do not. */
+class FittingRows {
+  emptyTextLine: number | undefined;
+  readonly #table: ColumnTable;
+  #count = 0;
+  #last: Row | undefined;
+  #misfits = 0;
+  #firstMisfit: string | undefined;
+
+  constructor(table: ColumnTable) {
+    this.#table = table;
+  }
+
+  /** The line of the last row, if that seems to sum up the others. */
+  get totalLine(): number | undefined {
+    return this.#last !== undefined && this.#count > 1 && sumsUp(this.#last) ? this.#last.line : undefined;
+  }
+
+  see(row: Row): void {
+    const table = this.#table;
+    this.#count += 1;
+    this.#last = row;
+    if (this.emptyTextLine === undefined && emptyTextsOf(row, table).length > 0) this.emptyTextLine = row.line;
+    for (const [index, cell] of row.cells.entries()) {
+      if (!isBlank(cell)) table.columns[index]?.see(cell, row.line, row.kinds?.[index]);
+    }
+  }
+
+  seeMisfit({ line }: Row, misfit: string): void {
+    this.#misfits += 1;
+    this.#firstMisfit ??= `line ${line}: ${misfit}`;
+  }
+
+  /** @throws {Error} */
+  checkMostFit(): void {
+    if (this.#misfits <= this.#count) return;
+    const remedy =
+      'give the line of the header with --header, the separator with --separator, or the names with --columns';
+    throw new Error(`${this.#firstMisfit}, and most rows are like it: ${remedy}`);
+  }
 }
 
 const marksIn = (columns: readonly Column[], which: 'shown' | 'proven') =>

@@ -73,12 +73,7 @@ function planFields(
   for (const field of fieldsOf(all)) {
     if (names.has(field.name) || !isStored(model, field, context)) continue;
     const relation = relations.get(field.name);
-    const name =
-      relation === undefined ? fieldNameIn(all, field.name, true) : referenceName(all, field, relation, names);
-    names.set(field.name, name);
-    if (relation?.forward !== undefined) names.set(relation.forward.name, name);
-    // The import finds `post` for `postId` and `postID`.
-    const was = name === field.name || (relation && name === withoutId(field.name)) ? undefined : field.name;
+    const { name, was } = nameField(all, field, relation, names);
     const shape = relation ? referenceOf(relation, context) : shapeOf(field, was ?? name, place, context);
     const stamp = holdsStamp(field) ? stamps.get(field.name) : undefined;
     collection.fields.set(name, { ...(stamp ?? valueField(model, field, shape, context.report)), was });
@@ -86,6 +81,16 @@ function planFields(
   // A collection needs a field.
   if (collection.fields.size === 0) collection.fields.set(unusedIn(model, 'createdAt'), timestamp('creation'));
   return { model, collection, names };
+}
+
+/** Chooses the name of a field, and notes it in `names`. @returns `was` if the import must be told the former name */
+function nameField(model: SchemaType, field: SchemaField, relation: Relation | undefined, names: Map<string, string>) {
+  const name = relation ? referenceName(model, field, relation, names) : fieldNameIn(model, field.name, true);
+  names.set(field.name, name);
+  if (relation?.forward !== undefined) names.set(relation.forward.name, name);
+  // The import finds `post` for `postId` and `postID`.
+  const isFound = name === field.name || (relation && name === withoutId(field.name));
+  return { name, was: isFound ? undefined : field.name };
 }
 
 /** Amplify fills timestamps of these types, in both cases with an instant. */
@@ -209,11 +214,13 @@ function reportUntranslated(type: SchemaType, { schema, report }: Context): void
   }
   for (const owner of [type, ...fieldsOf(type)]) {
     const subject = owner === type ? type.name : `${type.name}.${owner.name}`;
-    const relation = 'lists' in owner ? relationOf(owner) : undefined;
-    for (const directive of owner.directives) {
-      const isRead = directive === relation || isAboutAccess(directive) || translated.includes(directive.name);
-      if (!isRead || !isModel(type))
-        report.leftOut.add(directive.node, `@${directive.name} of ${subject} is not translated.`);
-    }
+    for (const { name, node } of isModel(type) ? untranslatedOf(owner) : owner.directives)
+      report.leftOut.add(node, `@${name} of ${subject} is not translated.`);
   }
+}
+
+/** @param owner a model, or one of its fields */
+function untranslatedOf(owner: SchemaType | SchemaField) {
+  const relation = 'lists' in owner ? relationOf(owner) : undefined;
+  return owner.directives.filter((one) => one !== relation && !isAboutAccess(one) && !translated.includes(one.name));
 }
