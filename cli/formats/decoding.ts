@@ -56,20 +56,19 @@ function around(pattern: RegExp, text: string): string | undefined {
 }
 
 /**
- * What the letters of other code pages become in Windows-1252: control characters, letters that western languages
- * hardly use, and signs within words. Polish `ł` is `³`, Turkish `ğ` is `ð`, and Hungarian `ő` is `õ`.
+ * What may be a letter of another code page: Czech `ř` reads as `ø` in Windows-1252, and Latvian `ā` as `â`. That is
+ * all but the characters on which the Latin code pages of Windows agree, and any sign within a word.
  */
-const foreign =
-  /[\x80-\x9fðþýšžÐÞÝŠŽŸƒˆ˜]|õ[^e]|\p{L}[^\0-\x7f\p{L}’‘´“”–—…·®™\xa0\xad]\p{L}|[³¹£¥¯¼¾]\p{L}|\p{L}{3}[³¹]/u;
+const foreign = /[^\0-\x7fäöüßéóÄÖÜÉÓ€°§«»©®™±µ×÷·•„“”‘’–—…\xa0]|\p{L}[^\0-\x7f\p{L}’…\xa0]\p{L}/u;
 /** The longest match of `foreign`, which may span chunks. */
-const foreignCharacters = 4;
+const foreignCharacters = 3;
 
 /**
  * Excel saves CSV in Windows-1252 in western countries, and marks it in no way. A file with much valid UTF-8 is
  * damaged, and one with whole words of other bytes has another alphabet: these stay UTF-8, and fail to decode.
  * Why not a library: chardet guesses by the frequency of letters, and so reads a table with few accents as ISO 8859-2,
  * even if it is valid UTF-8.
- * @throws {Error} the file seems to have another code page
+ * @throws {Error} the file may have another code page
  */
 export async function guessEncoding(chunks: AsyncIterable<Uint8Array>, { warn }: Notation): Promise<string> {
   const western = new TextDecoder('windows-1252');
@@ -88,7 +87,7 @@ export async function guessEncoding(chunks: AsyncIterable<Uint8Array>, { warn }:
   }
   if (example === undefined || valid * 10 >= invalid) return 'utf-8';
   if (misfit !== undefined) {
-    const remedy = 'name its encoding with --encoding, such as windows-1250, or windows-1252 if that text is right';
+    const remedy = 'give --encoding windows-1252 if that text is right, or else its encoding, such as windows-1250';
     throw new Error(`the file is not UTF-8, and in Windows-1252 it would have ${shown(misfit)}: ${remedy}`);
   }
   warn?.(

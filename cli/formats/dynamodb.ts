@@ -112,11 +112,10 @@ function contentText(type: string, content: unknown, place: Place): string | und
 function listText(attributes: readonly unknown[], { field, depth, reading }: Place): string {
   const place = { field: field?.of, depth: depth + 1, reading };
   const texts = attributes.map((attribute) => attributeText(attribute, place));
-  // A schema's `[String]` allows null items, which a typed list cannot hold.
-  const kept = field?.of === undefined ? texts : texts.filter((text) => text !== 'null');
-  if (kept.length < texts.length)
-    reading.warn?.('nulls', 'a list gets only its items that are not null: to keep their places, define it as json()');
-  return `[${kept.join()}]`;
+  // A schema's `[String]` allows null items. Without them, the later items would change their places.
+  if (field?.of !== undefined && texts.includes('null'))
+    throw new JsonProblem('a defined list cannot hold null: remove that item, or define the field as json()');
+  return `[${texts.join()}]`;
 }
 
 /** DynamoDB keeps 38 digits. Where no field says what to do with them, only a string does. */

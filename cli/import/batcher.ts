@@ -45,38 +45,52 @@ export interface Batch {
   readonly share: number;
 }
 
-type RepeatOptions = Pick<DocumentFile, 'unit'> & Pick<FileOptions, 'match'>;
+type RepeatOptions = Pick<DocumentFile, 'unit'> & Pick<FileOptions, 'match' | 'mergeRepeats'>;
 
 /** Notices ids that come again. The later document would replace values of the earlier one. */
 export class Repeats {
   readonly #options: RepeatOptions;
   readonly #numbersById = new Map<string, number>();
-  /** In a sorted file of any size, a repeated id follows its first use. */
-  #last: Outgoing | undefined;
+  readonly #idsKept: number;
+  /** The greatest of the ids for which there was no room. A greater one is new, so a sorted file may have any size. */
+  #greatest: { readonly id: string; readonly number: number } | undefined;
 
-  constructor(options: RepeatOptions) {
+  constructor(options: RepeatOptions, idsKept: number = commandLimits.importIdsKept) {
     this.#options = options;
+    this.#idsKept = idsKept;
   }
 
-  /** @returns undefined if the id is new */
+  /** @returns undefined if the id is new @throws {Error} it may be one of those for which there was no room */
   see(one: Outgoing): Rejection | undefined {
     const { number } = one;
     const id = ownIdOf(one);
     if (id === undefined) return undefined;
-    const earlier = this.#last?.id === id ? this.#last.number : this.#numbersById.get(id);
-    if (earlier === undefined) {
-      this.#last = one;
-      if (this.#numbersById.size < commandLimits.importIdsKept) this.#numbersById.set(id, number);
-      return undefined;
-    }
+    const earlier = this.#greatest?.id === id ? this.#greatest.number : this.#numbersById.get(id);
+    if (earlier === undefined) return void this.#keep(id, number);
     const { unit, match = ['_id'] } = this.#options;
     const problem = `it has the same ${match.join(' and ')} as ${unit} ${earlier}`;
     const message = `${problem}: correct one, or give --merge-repeats to write both into one document`;
     return { number, id, code: 'NOT_SENT', message };
   }
+
+  #keep(id: string, number: number): void {
+    if (this.#numbersById.size < this.#idsKept) this.#numbersById.set(id, number);
+    else if (this.#greatest === undefined || id > this.#greatest.id) this.#greatest = { id, number };
+    else if (!this.#options.mergeRepeats) {
+      const problem = `an import can check only ${this.#idsKept.toLocaleString('en-US')} unsorted ids for repeats`;
+      const remedy = 'sort the file by its ids, or give --merge-repeats to write repeats into one document';
+      throw new Error(`${this.#options.unit} ${number}: ${problem}: ${remedy}`);
+    }
+  }
 }
 
-export interface BatcherOptions extends RepeatOptions, Pick<FileOptions, 'mergeRepeats'> {
+/** The item at which to begin reading. A resumed import reads the earlier items for their ids, which may come again. */
+export const firstRead = (from: number, { mergeRepeats }: Pick<FileOptions, 'mergeRepeats'>): number =>
+  mergeRepeats ? from : 1;
+
+export interface BatcherOptions extends RepeatOptions {
+  /** The first item to send. */
+  readonly from: number;
   readonly batchDocuments: number;
 }
 
@@ -99,6 +113,11 @@ export class Batcher {
   }
 
   add(one: Outgoing | Rejection): void {
+    if (one.number >= this.#work.from) this.#addDue(one);
+    else if ('json' in one) this.#repeats.see(one);
+  }
+
+  #addDue(one: Outgoing | Rejection): void {
     if (!('json' in one)) {
       this.#batch.unsent.push(one);
       return;

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { commandLimits } from '../../common/limits/commands.ts';
 import type { DocumentFile } from '../client/reading.ts';
 import { messageOf, type Server } from '../client/server.ts';
-import { type Batch, Batcher, type BatcherOptions, outgoingOf, ownIdOf } from './batcher.ts';
+import { type Batch, Batcher, type BatcherOptions, type Outgoing, outgoingOf, ownIdOf } from './batcher.ts';
 import { DocumentSorter } from './document-sorter.ts';
 import { ascendingIds } from './new-ids.ts';
 import { AttachmentIds } from './upgrades/attachment-ids.ts';
@@ -28,7 +28,7 @@ export interface Batching extends DocumentFile, BatcherOptions {
 const sortingShare = 0.25;
 
 export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
-  const { server, items, idField, sortBytes, fromId, stopped, warn, onProgress } = work;
+  const { server, items, idField, sortBytes, from, fromId, stopped, warn, onProgress } = work;
   const attachments = new AttachmentIds(server, warn);
   const batcher = new Batcher(work);
   const newId = ascendingIds();
@@ -38,13 +38,13 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
   let firstSorted: number | undefined;
 
   /** @param hasAll whether the sorter has the rest of the file: otherwise an unread document may have any `_id` */
-  async function* sortedBatches(from: number, hasAll: boolean): AsyncGenerator<Batch, void> {
+  async function* sortedBatches(first: number, hasAll: boolean): AsyncGenerator<Batch, void> {
     let taken = 0;
     for await (const some of sorter.sorted())
       for (const one of some) {
         if (batcher.isFullBefore(one)) {
           const id = ownIdOf(one);
-          const next = { number: id === undefined ? one.number : from, id: hasAll ? (id ?? fromId) : fromId };
+          const next = { number: id === undefined ? one.number : first, id: hasAll ? (id ?? fromId) : fromId };
           yield batcher.take(next, sortingShare + ((1 - sortingShare) * taken) / sorter.count);
         }
         batcher.add(one);
@@ -57,9 +57,10 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
     let one = outgoingOf(item, idField, newId);
     if ('json' in one) {
       const id = ownIdOf(one);
-      if (id !== undefined && fromId !== undefined && id < fromId) continue;
-      if (one.json.includes('{"$attachment":')) one = { ...one, json: await attachments.renew(one.json) };
-      if (isSorted && id !== undefined) firstSorted ??= one.number;
+      if (isLeftOut(one, work)) continue;
+      if (one.number >= from && one.json.includes('{"$attachment":'))
+        one = { ...one, json: await attachments.renew(one.json) };
+      if (isSorted && id !== undefined) firstSorted ??= Math.max(from, one.number);
       if (firstSorted !== undefined) {
         if (sorter.add(one) && !(await madeRoom(sorter, warn))) {
           yield* sortedBatches(firstSorted, false);
@@ -74,6 +75,12 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
   }
   if (firstSorted !== undefined) yield* sortedBatches(firstSorted, true);
   yield batcher.take(undefined, 1);
+}
+
+/** A document before `from` matters only for its `_id`. */
+function isLeftOut(one: Outgoing, { from, fromId }: Batching): boolean {
+  const id = ownIdOf(one);
+  return id === undefined ? one.number < from : fromId !== undefined && id < fromId;
 }
 
 /** The sort only saves time, so an import must not fail for lack of a temporary file. */

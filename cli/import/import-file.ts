@@ -12,7 +12,7 @@ import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import type { DocumentFile, FileOptions } from '../client/reading.ts';
 import { messageOf, RefusedError, Server, UnusableServerError } from '../client/server.ts';
 import { awaitIndexes } from './await-indexes.ts';
-import type { Place, Rejection } from './batcher.ts';
+import { firstRead, type Place, type Rejection } from './batcher.ts';
 import { batchesOf } from './batches.ts';
 import { openSource } from './document-source.ts';
 import { checkEmptyTexts } from './empty-texts.ts';
@@ -64,7 +64,8 @@ export async function importFile(work: FileImport): Promise<number> {
     const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
     const definition = await definitionOf(server, collection, (message) => warn('fields', message));
     const stored = storedValuesOf(server, collection);
-    const file = await readDocuments(source, { ...work, definition, stored, warn, isUnattended: true });
+    const reading = { ...work, from: firstRead(from, work), definition, stored, warn, isUnattended: true };
+    const file = await readDocuments(source, reading);
     await checkEmptyTexts(file, stored);
     read = file;
     using rejections = new Rejections(file.unit, work.verbose === true, (line) => report.say(line));

@@ -66,7 +66,7 @@ class Matcher {
   readonly #stored: StoredValues;
   readonly #newId = ascendingIds();
   /** Equal items get the same new id, as the server may not have the first of them yet. */
-  readonly #newIdsByValues = new Map<string, string>();
+  #newIdsByValues = new Map<string, string>();
 
   constructor(keys: readonly Key[], stored: StoredValues) {
     this.#keys = keys;
@@ -111,7 +111,10 @@ class Matcher {
     if (document._id !== undefined) return document._id;
     const values = this.#valuesOf(document);
     const id = this.#newIdsByValues.get(values) ?? this.#newId();
-    if (this.#newIdsByValues.size < commandLimits.importIdsKept) this.#newIdsByValues.set(values, id);
+    this.#newIdsByValues.set(values, id);
+    // The server has the older half by now.
+    const { size } = this.#newIdsByValues;
+    if (size === commandLimits.importIdsKept) this.#newIdsByValues = new Map([...this.#newIdsByValues].slice(size / 2));
     return id;
   }
 

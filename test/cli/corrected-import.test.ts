@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import * as z from 'zod';
 import { command } from '../../cli/commands/import.ts';
+import { Repeats } from '../../cli/import/batcher.ts';
 import { commandLimits } from '../../common/limits/commands.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
@@ -121,6 +122,31 @@ it('rejects a row with the _id of an earlier one, unless it is told to merge the
   expect(await stored('first')).toEqual([{ _id: 'x', id: 'x', a: 1 }]);
   expect(merged).toMatchObject({ code: 0, stderr: '' });
   expect(await stored('both')).toEqual([{ _id: 'x', id: 'x', a: 2, b: 3 }]);
+});
+
+it.each([
+  ['--id', 'id,a\nx,1\ny,2\nx,3\n', 'id'],
+  ['--match', 'name,a\nx,1\ny,2\nx,3\n', 'name'],
+])('rejects such a row also after a resumption with %s', async (flag, table, key) => {
+  const collection = `resumed_${key}`;
+  await importText(collection, table, flag, key, '--to', '2');
+
+  const resumed = await importText(collection, table, flag, key, '--from', '3');
+
+  expect(resumed).toMatchObject({ code: 1, stderr: expect.stringMatching(/line 4.*line 2.*--merge-repeats/) });
+  expect(await stored(collection)).toMatchObject([{ a: 1 }, { a: 2 }]);
+});
+
+it('stops at an id that it cannot compare with all earlier ones', () => {
+  const kept = 10;
+  const repeats = new Repeats({ unit: 'line' }, kept);
+  const see = (id: string, number: number) => repeats.see({ number, id, hasNewId: false, json: '{}' });
+  for (let number = 1; number <= kept; number += 1) see(`a${number}`, number);
+
+  expect([see('x', kept + 1), see('y', kept + 2)]).toEqual([undefined, undefined]);
+  expect(see('y', kept + 3)?.message).toContain(`line ${kept + 2}`);
+  expect(see('a7', kept + 4)?.message).toContain('line 7');
+  expect(() => see('x', kept + 5)).toThrow(/line 15: .* 10 unsorted ids.*--merge-repeats/);
 });
 
 it('gives the columns of --rename other names, and keeps the rest', async () => {

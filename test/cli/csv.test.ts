@@ -15,9 +15,12 @@ import { documentsIn, mapOf, type Options, read } from './read-content.ts';
 describe.each(['utf8', 'latin1'] as const)('a table in %s with a single accent', (encoding) => {
   const rows = 'Ada\r\n'.repeat(50);
   it.each(['Müller', 'Peña', 'Søren', 'Niccolò', 'José'])('keeps %s, wherever a chunk ends', async (name) => {
+    const table = Buffer.from(`name\r\n${rows}${name}`, encoding);
+    // In Windows-1250, these bytes are ń, ř and ň.
+    const given = encoding === 'latin1' && /[ñøò]/.test(name) ? 'windows-1252' : undefined;
     for (const chunkBytes of [1, 7, 1_000]) {
-      const documents = await documentsIn(Buffer.from(`name\r\n${rows}${name}`, encoding), { chunkBytes });
-      expect(documents.at(-1)).toEqual({ name });
+      if (given) await expect(read(table, { chunkBytes })).rejects.toThrow(`--encoding ${given}`);
+      expect((await documentsIn(table, { chunkBytes, encoding: given })).at(-1)).toEqual({ name });
     }
   });
 });

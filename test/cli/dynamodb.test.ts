@@ -178,13 +178,13 @@ it.each([
   expect((await read(exported({ due: { S: text } }), { definition })).documents).toEqual([{ due }]);
 });
 
-it('leaves null out of a defined list, and keeps it in JSON', async () => {
+it('rejects an item with null in a defined list, and keeps the null in JSON', async () => {
   const definition = mapOf({ words: { kind: 'list', of: { kind: 'string' } }, raw: 'json' });
   const list = { L: [{ S: 'a' }, { NULL: true }, { S: 'b' }] };
 
-  expect(await read(exported({ words: list, raw: list }), { definition })).toEqual({
-    documents: [{ words: ['a', 'b'], raw: ['a', null, 'b'] }],
-    warnings: [expect.stringContaining('json()')],
+  expect(await read(exported({ words: list }, { raw: list }), { definition })).toEqual({
+    documents: [expect.stringMatching(/null.*json\(\)/), { raw: ['a', null, 'b'] }],
+    warnings: [],
   });
 });
 

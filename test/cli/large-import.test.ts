@@ -68,7 +68,7 @@ it.each([
         items: (async function* () {
           yield* items.filter(({ number }) => number >= from);
         })(),
-        ...{ unit: 'line', idField: undefined, batchDocuments: 3, sortBytes, fromId, warn, onProgress() {} },
+        ...{ unit: 'line', idField: undefined, batchDocuments: 3, sortBytes, from, fromId, warn, onProgress() {} },
         server: new Server({ url: server.url }),
         stopped: new AbortController().signal,
       }),

@@ -118,7 +118,11 @@ it.each([
   ['Nov\xfd', 'windows-1250', 'Nový'],
   ['Erd\xf5s', 'windows-1250', 'Erdős'],
   ['Erdo\xf0an', 'windows-1254', 'Erdoğan'],
+  ['Dvo\xf8\xe1k', 'windows-1250', 'Dvořák'],
+  ['J\xe2nis', 'windows-1257', 'Jānis'],
+  ['Bj\xf8rn', 'windows-1252', 'Bjørn'],
   ['M\x9fller', 'macintosh', 'Müller'],
+  ['Espa\x96a', 'macintosh', 'España'],
 ])('does not take %j in %s for Windows-1252', async (bytes, encoding, name) => {
   const table = Buffer.from(`name\n${bytes}\n`, 'latin1');
 
@@ -126,8 +130,9 @@ it.each([
   expect(await documentsIn(table, { encoding })).toEqual([{ name }]);
 });
 
-it('takes the letters and signs of western languages for Windows-1252', async () => {
-  const table = Buffer.from('name\nCam\xf5es \xbfqu\xe9? l\x92\x9cuf 3 m\xb3 \xa35 20\xb0C n\xba1\n', 'latin1');
+it('takes a file for Windows-1252 if the other Latin code pages read it alike', async () => {
+  const table = Buffer.from('name\nGr\xf6\xdfe \x96 l\x92\xe9t\xe9 5 \x80 20\xb0C\n', 'latin1');
 
-  expect(await documentsIn(table, { chunkBytes: 1 })).toEqual([{ name: 'Camões ¿qué? l’œuf 3 m³ £5 20°C nº1' }]);
+  for (const encoding of [undefined, 'windows-1250', 'windows-1254', 'windows-1257'])
+    expect(await documentsIn(table, { chunkBytes: 1, encoding })).toEqual([{ name: 'Größe – l’été 5 € 20°C' }]);
 });

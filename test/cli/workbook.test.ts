@@ -65,22 +65,31 @@ it.each(['1', 'true'])('counts days from 1904 if date1904 is %s', async (value) 
   expect(await documentsIn(file)).toEqual([{ on: '2024-03-25', at: '06:00:00' }]);
 });
 
-it('takes the results of formulas, warns of errors, and rejects a row with a missing result', async () => {
-  const results = [
-    formula('n', '6'),
-    formula('str', 'ab'),
-    formula('str', ''),
-    formula('e', '#DIV/0!'),
-    formula('n', ''),
-  ];
+it('takes the results of formulas, and rejects a row with a missing result', async () => {
+  const results = [formula('n', '6'), formula('str', 'ab'), formula('str', ''), formula('e', '#N/A'), formula('n', '')];
 
   const file = workbookOf({ A: [[...'abcde'], results] });
 
   const { items, warnings } = await read(file, { omit: ['e'] });
 
   expect(items).toEqual([{ number: 2, document: { a: 6, b: 'ab', d: null } }]);
-  expect(warnings).toEqual(['line 2, column 4: errors such as "#DIV/0!" are read as null']);
+  expect(warnings).toEqual([]);
   expect(await documentsIn(file)).toEqual([expect.stringMatching(/^e: its formula has no saved result.*--omit e/)]);
+});
+
+it('rejects a row with the error of a formula, unless it stands for a missing value or is left out', async () => {
+  const file = workbookOf({
+    A: [
+      ['a', 'b'],
+      ['x', formula('e', '#REF!')],
+      ['y', 2],
+    ],
+  });
+  const second = { a: 'y', b: 2 };
+
+  expect(await documentsIn(file)).toEqual([expect.stringMatching(/^b: .*#REF!.*--null '#REF!'/), second]);
+  expect(await documentsIn(file, { null: ['#REF!'] })).toEqual([{ a: 'x', b: null }, second]);
+  expect(await documentsIn(file, { omit: ['b'] })).toEqual([{ a: 'x' }, { a: 'y' }]);
 });
 
 it('keeps the zeros that a format puts before a code, unless the field holds numbers', async () => {

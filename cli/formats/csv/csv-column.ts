@@ -121,7 +121,7 @@ export class Column {
   /** @param cell is not blank @throws {Error} the cell contradicts `--values` */
   see(cell: string, line: number, kind: CellKind | undefined): void {
     const { field, isJson } = this.heading;
-    if (isJson || kind === 'uncalculated' || isNull(cell, field, this.#given)) return;
+    if (isJson || kind === 'uncalculated' || kind === 'error' || isNull(cell, field, this.#given)) return;
     const text = cell.trim();
     this.#hasOnlyFloatIds &&= /^\d+\.0$/.test(cell);
     if (field?.kind === 'reference' && text !== cell)
@@ -290,7 +290,9 @@ export class Column {
   /** @returns a Doubt if the cell has several meanings; undefined if it has none @throws {JsonProblem} */
   read(cell: string, kind: CellKind | undefined, notation = this.#notation): unknown {
     const { field, isJson } = this.heading;
-    if (kind === 'uncalculated') return this.#uncalculated();
+    if (kind === 'uncalculated')
+      return this.#withoutResult('has no saved result', 'save the file in a spreadsheet first');
+    if (kind === 'error') return this.#failed(cell);
     if (isNull(cell, isJson ? field : this.field, notation)) return null;
     if (kind === 'number') return valueOfNumber(this.field, cell, notation);
     if (this.#hasOnlyFloatIds && !isJson) return this.#floatId(cell);
@@ -305,12 +307,17 @@ export class Column {
     return new Doubt('--values', `${shown(cell)} may be ${choices}: say which`);
   }
 
+  /** `#N/A` is how a spreadsheet marks a missing value. Any other error hides a value. @throws {JsonProblem} */
+  #failed(error: string): null {
+    if (isNull(error, guessed.number, this.#given)) return null;
+    return this.#withoutResult(`gives ${shown(error)}`, `correct it, give --null ${quoted(error)} for a missing value`);
+  }
+
   /** @returns a placeholder if the column is left out @throws {JsonProblem} */
-  #uncalculated(): null {
+  #withoutResult(problem: string, remedy: string): null {
     const [key = ''] = this.heading.path;
     if (this.#given.omit?.includes(key)) return null;
-    const remedy = `save the file in a spreadsheet first, or give --omit ${quoted(key)}`;
-    throw new JsonProblem(`its formula has no saved result: ${remedy}`);
+    throw new JsonProblem(`its formula ${problem}: ${remedy}, or give --omit ${quoted(key)}`);
   }
 
   #doubtIn(cell: string, notation: Notation, kind?: CellKind): Doubt | undefined {

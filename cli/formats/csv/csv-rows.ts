@@ -29,8 +29,8 @@ export interface Row {
   readonly flag?: string;
 }
 
-/** `uncalculated`: a formula without a saved result. */
-export type CellKind = 'text' | 'number' | 'uncalculated';
+/** `uncalculated`: a formula without a saved result. `error`: one whose result is such as `#DIV/0!`. */
+export type CellKind = 'text' | 'number' | 'uncalculated' | 'error';
 
 const optionsOf = (dialect: Dialect): Options => ({
   delimiter: dialect.separator,

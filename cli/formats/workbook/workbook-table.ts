@@ -2,7 +2,6 @@
 import { commandLimits } from '../../../common/limits/commands.ts';
 import { listed, shown } from '../../client/notation.ts';
 import type { Reading } from '../../client/reading.ts';
-import { nullCell } from '../csv/csv-cells.ts';
 import { layoutOfRows } from '../csv/csv-layout.ts';
 import { type CellKind, isBlank, type Row, rowOf } from '../csv/csv-rows.ts';
 import type { Table } from '../csv/csv-table.ts';
@@ -19,7 +18,7 @@ export function workbookTable(sheets: readonly Sheet[], reading: Reading): Table
   // The layout comes from the cells as they are saved.
   let filledRows = sheet.rows;
   const rows = function* () {
-    for (const row of rowsIn(filledRows, timeText, reading)) {
+    for (const row of rowsIn(filledRows, timeText)) {
       ({ line } = row);
       yield row;
     }
@@ -51,27 +50,27 @@ function chosenOf(sheets: readonly Sheet[], { sheet: wanted, warn }: Reading): S
   return found;
 }
 
-function* rowsIn(rows: Sheet['rows'], timeText: TimeWriter, { warn }: Reading): Generator<Row> {
+function* rowsIn(rows: Sheet['rows'], timeText: TimeWriter): Generator<Row> {
   for (const [index, cells] of rows.entries()) {
-    const texts = cells.map((cell, at) => {
-      if (cell instanceof Date) return timeText(cell, at);
-      if (typeof cell !== 'string' || !cell.startsWith(errorMark)) return textOf(cell);
-      warn?.('errors', `line ${index + 1}, column ${at + 1}: errors such as ${shown(cell.slice(1))} are read as null`);
-      return nullCell;
-    });
+    const texts = cells.map((cell, at) => (cell instanceof Date ? timeText(cell, at) : textOf(cell)));
     const kinds = cells.map((cell, at) => (isBlank(texts[at] ?? '') ? undefined : kindOf(cell)));
     yield { ...rowOf(texts, index + 1, { isPadded: false }), kinds };
   }
 }
 
+const isError = (cell: Cell): cell is `${typeof errorMark}${string}` =>
+  typeof cell === 'string' && cell.startsWith(errorMark);
+
 function kindOf(cell: Cell): CellKind | undefined {
   if (cell === uncalculatedMark) return 'uncalculated';
+  if (isError(cell)) return 'error';
   if (typeof cell === 'boolean') return undefined;
   return typeof cell === 'string' || cell instanceof Date ? 'text' : 'number';
 }
 
 function textOf(cell: Exclude<Cell, Date>): string {
   if (cell === null) return '';
+  if (isError(cell)) return cell.slice(errorMark.length);
   if (typeof cell !== 'object') return String(cell);
   // Excel saves 1.1 as 1.1000000000000001.
   return /^-?\d+$/.test(cell.digits) ? cell.digits : String(Number(cell.digits));

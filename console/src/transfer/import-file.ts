@@ -6,6 +6,7 @@ import {
   type Batch,
   Batcher,
   type BatcherOptions,
+  firstRead,
   outgoingOf,
   type Rejection,
   Repeats,
@@ -73,14 +74,14 @@ async function open({ api, file, collection, typed, proposed }: FileImport, repo
     onAway: (problem) => warn('away', problem),
   });
   const stored = storedValuesOf(server, collection);
-  const reading = { idField: undefined, ...flags, definition, stored, from, stopped, warn };
+  const reading = { idField: undefined, ...flags, definition, stored, from: firstRead(from, flags), stopped, warn };
   const documents = await readDocuments(source, reading);
   await checkEmptyTexts(documents, stored);
   report.unit = documents.unit;
   report.shareGiven = documents.shareGiven;
   report.choices = documents.choices ?? [];
   const { match, mergeRepeats } = flags;
-  return { ...documents, server, match, mergeRepeats, keptCounters: flags.keepCounters ? definition : undefined };
+  return { ...documents, server, from, match, mergeRepeats, keptCounters: flags.keepCounters ? definition : undefined };
 }
 
 const previewDocuments = 5;
