@@ -3,12 +3,22 @@
  * for good, so that all other code knows one format. These checks are apart, as the device client loads its migrations
  * only if one is due.
  */
-import type { OutboxWrite } from '../outbox/outbox-write.ts';
+import { isOperation, type OutboxWrite } from '../outbox/outbox-write.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
 
+/** A mutation that 0.4.0 has queued with a password keeps it until the server's verdict. */
+export type MigratedWrite = OutboxWrite & { readonly hasSecret?: true | undefined };
+
 /** Releases 0.2.0 and 0.3.0 stored no `lastContact`. */
-export const isOldOperation = ({ request }: OutboxWrite): boolean =>
+export const lacksLastContact = ({ request }: OutboxWrite): boolean =>
   request?.causality?.collections !== undefined && request.causality.lastContact === undefined;
+
+/** Up to 0.4.0, a mutation had no `claims`, and could have a password. */
+const lacksClaims = ({ request, claims, state }: OutboxWrite): boolean =>
+  isOperation(request) && claims === undefined && state !== 'accepted';
+
+export const isOldOperation = (write: MigratedWrite): boolean =>
+  lacksLastContact(write) || lacksClaims(write) || (write.hasSecret === true && write.state === 'refused');
 
 /** The keys of the refused writes in the store `state` of a TanStack DB collection. */
 export const refusalKeys = (): IDBKeyRange => IDBKeyRange.bound(['refused'], ['refused', []]);

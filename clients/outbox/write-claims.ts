@@ -38,7 +38,7 @@ export function toldClaims({ claims, sealedClaims }: Told): Claims | undefined {
 /** The `causality.claims` of an attempt. A page cannot read the claims of a cookie, so it sends all that it has. */
 export function outdatedClaims(connection: Connection, made: Claims | undefined): Claims | undefined {
   const present = made && userClaimsIn(connection.bulkParts.users.latest?.accessToken);
-  if (made === undefined || present === undefined) return made;
+  if (made === undefined || present === undefined) return unlessEmpty(made);
   const hasChanged = ([name, claim]: [string, unknown]) => JSON.stringify(claim) !== JSON.stringify(present[name]);
   return unlessEmpty(Object.fromEntries(Object.entries(made).filter(hasChanged)));
 }

@@ -96,7 +96,7 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
   const claims = presentClaims(queue.outbox.connection, session.store.copy.manifest?.manifest);
   return {
     ...write,
-    claims,
+    claims: { ...claims },
     ...keysOf(call),
     ...(formerUser && { formerUser }),
     ...queue.creations.useOf(call.key, trial, () => shown.engine?.namedBy(operation) ?? []),

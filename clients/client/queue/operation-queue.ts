@@ -157,6 +157,8 @@ export class OperationQueue implements WriteSource {
       source: this.name,
       user: this.user,
       made: { first: order, last: order },
+      // Only a mutation of an earlier release lacks the member.
+      claims: {},
       // The outbox keeps the order of writes to one document, so all operations name the same made-up document.
       ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
       request: operationRequest(body, causality),

@@ -13,7 +13,7 @@ import type { ResolverOptions } from '../rows/resolver-options.ts';
 import { Absence, mayLackToken } from '../users/absence.ts';
 import { SessionEnds } from '../users/session-ends.ts';
 import type { ClientParts, UserClientOptions } from './client-parts.ts';
-import { formerWritesAdopter } from './migrations.ts';
+import { formerWritesAdopter, migrateOtherStores } from './migrations.ts';
 import type { Session } from './session.ts';
 import { type DeviceParts, UserDevice } from './user-device.ts';
 
@@ -41,7 +41,9 @@ export class DeviceLayer {
   }
 
   open(link: OnlineLink, options: UserClientOptions): UserDevice {
-    return new UserDevice(this.#parts, link, { ...options, after: this.#sessionEnds.prepare(options) });
+    const { connection, storage, optional } = this.#parts;
+    const migrate = () => migrateOtherStores({ connection, storage, chunk: optional.migrations }, options.user);
+    return new UserDevice(this.#parts, link, { ...options, after: this.#sessionEnds.prepare(options).then(migrate) });
   }
 
   /** Notes that the user has seen a result that the server has rendered into the page. */

@@ -4,20 +4,25 @@ import type { Connection } from '../../connection/connection.ts';
 import { loadErrorOf, RequestError } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
 import { statusOf } from '../../connection/status.ts';
+import { idsIn } from '../../connection/token-claims.ts';
+import { subjectOf, type User, userOf } from '../../connection/users.ts';
+import type { inheritMisnamed } from '../../migrations/device/misnamed-store.ts';
+import type { migrateOperations, migrateRefusals } from '../../migrations/device/operations.ts';
 import { hasTanStackWrites, isOldOperation } from '../../migrations/old-data.ts';
-import type { migrateOperations } from '../../migrations/operations.ts';
 import type { migrateTanStackWrites } from '../../migrations/tanstack-writes.ts';
 import { Outbox } from '../../outbox/outbox.ts';
-import { isJudged } from '../../outbox/outbox-write.ts';
-import { toldClaims } from '../../outbox/write-claims.ts';
+import { storedWritesOf } from '../../outbox/stored-writes.ts';
 import type { WriteStore } from '../../outbox/write-store.ts';
 import { Database, databaseNames } from '../../storage/database.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { layout } from '../../tanstack-db/stored-copy.ts';
 import { storedManifest } from '../rows/confirmed-copy.ts';
+import { devicePrefix, partOf } from '../storage/user-storage.ts';
 
 export interface MigrationCode {
+  readonly inheritMisnamed: typeof inheritMisnamed;
   readonly migrateOperations: typeof migrateOperations;
+  readonly migrateRefusals: typeof migrateRefusals;
   readonly migrateTanStackWrites: typeof migrateTanStackWrites;
 }
 
@@ -26,6 +31,10 @@ export interface MigrationParts {
   /** `load` throws a RequestError while the chunk cannot be had. */
   readonly chunk: { load(): Promise<MigrationCode> };
   readonly signal: AbortSignal;
+}
+
+interface StoresParts extends Omit<MigrationParts, 'signal'> {
+  readonly storage: DeviceStorage;
 }
 
 /** Tries until the chunk has loaded, and shows its failure meanwhile. Resolves after the first attempt. */
@@ -49,16 +58,18 @@ async function withCode(
 }
 
 /** Migrates each old mutation as soon as the store has read it. The device shows it meanwhile, but sends nothing. */
-export function migrateStoredOperations(parts: MigrationParts, store: WriteStore): void {
+export function migrateStoredOperations(parts: MigrationParts, store: WriteStore, part: DeviceStorage): void {
   let isDue = false;
   store.subscribe((changes) => {
     if (isDue || parts.signal.aborted || ![...changes.values()].some((write) => write && isOldOperation(write))) return;
     isDue = true;
     const lastToken = store.answer?.token;
+    // The sync may replace the manifest while the chunk loads.
+    const stored = storedManifest(part).catch(ignore);
     const release = Outbox.of(parts.connection).hold();
     parts.signal.addEventListener('abort', release);
     void withCode(parts, async (code) => {
-      await code.migrateOperations(store, lastToken);
+      await code.migrateOperations(store, { lastToken, manifest: (await stored)?.manifest });
       isDue = false;
       release();
     });
@@ -66,14 +77,32 @@ export function migrateStoredOperations(parts: MigrationParts, store: WriteStore
 }
 
 /**
- * Gives the mutations of 0.4.0 the claims with which the device has shown them. Call it before the sync replaces the
- * manifest.
+ * Migrates the stores of other names than the user's. What fails is due again at the next start.
+ * @returns when the user's session may open
  */
-export async function addClaims(store: WriteStore, storage: DeviceStorage): Promise<void> {
-  const keys = [...store.writes.values()].flatMap((write) => (write.claims || isJudged(write) ? [] : write.key));
-  const stored = keys.length > 0 ? await storedManifest(storage).catch(ignore) : undefined;
-  const claims = stored && toldClaims(stored.manifest);
-  if (claims) await store.update(keys, (writes) => new Map(writes.map((write) => [write.key, { ...write, claims }])));
+export async function migrateOtherStores(parts: StoresParts, user: User): Promise<void> {
+  await inheritIfMisnamed(parts, user).catch(ignore);
+  migrateRefusalsOfOthers(parts, user).catch(ignore);
+}
+
+async function inheritIfMisnamed({ connection, chunk, storage }: StoresParts, user: User): Promise<void> {
+  const { latest } = connection.bulkParts.users;
+  const sub = latest?.user === user ? idsIn(latest.accessToken ?? '').get('sub') : undefined;
+  if (sub === undefined || subjectOf(user) === undefined || sub === subjectOf(user)) return;
+  const stored = await storedManifest(partOf(storage, userOf(sub)));
+  if (userOf(stored?.manifest.subject) === user) await (await chunk.load()).inheritMisnamed(storage, userOf(sub), user);
+}
+
+async function migrateRefusalsOfOthers({ connection, chunk, storage }: StoresParts, user: User): Promise<void> {
+  const { lifetime } = connection;
+  if (lifetime.aborted) return;
+  for (const key of (await storage.read(devicePrefix)).keys()) {
+    if (key === devicePrefix + user || lifetime.aborted) continue;
+    const part = partOf(storage, key.slice(devicePrefix.length));
+    const isDue = (await storedWritesOf(part)).some((write) => write.state === 'refused' && isOldOperation(write));
+    const code = isDue ? await chunk.load() : undefined;
+    if (!lifetime.aborted) await code?.migrateRefusals(part);
+  }
 }
 
 /**

@@ -26,9 +26,9 @@ import { type KeyedScope, nameOf, type ScopeName, type WindowSizes } from '../ro
 import { ShownState } from '../rows/shown-state.ts';
 import { SeenState } from '../seen/seen-state.ts';
 import type { StorageEvent, StorageState } from '../storage/transitions.ts';
-import { partOf, storageOf } from '../storage/user-storage.ts';
+import { storageOf } from '../storage/user-storage.ts';
 import { TabLead } from '../tabs/tab-lead.ts';
-import { addClaims, type MigrationParts, migrateStoredOperations } from './migrations.ts';
+import { type MigrationParts, migrateStoredOperations } from './migrations.ts';
 import { queuedWritesOf } from './queued-writes.ts';
 import { StorageReports } from './storage-reports.ts';
 import { SyncRole } from './sync-role.ts';
@@ -176,7 +176,7 @@ export class Session {
         this.#tellRows([]);
       },
     });
-    migrateStoredOperations({ connection, chunk: options.migrations, signal }, this.queue.store);
+    migrateStoredOperations({ connection, chunk: options.migrations, signal }, this.queue.store, storage);
     this.queue.store.subscribe((changes) => this.#writesChanged(changes));
     storage.onEnd((end) => (end === 'deleted' ? this.#cleared() : void this.store.inTurn(() => this.#restore())));
   }
@@ -212,7 +212,6 @@ export class Session {
     const { outbox } = queue;
     this.status.set({ loading: { loaded: 0 } });
     await Promise.all([store.inTurn(() => store.load()), this.autoSync?.open()]);
-    await addClaims(queue.store, partOf(this.#options.storage, this.user));
     if (signal.aborted) return;
     outbox.add(queue.store, signal);
     outbox.attach(queue, signal);

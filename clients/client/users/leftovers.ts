@@ -1,10 +1,10 @@
 /** What stays of a user's store after their session: the mutations that the server lacks, and what these need. */
-import { subjectOf, type User, userOf } from '../../connection/users.ts';
-import { chunkKey, entryChange, entryIn, entryPrefix, placesOf } from '../../files/file-entries.ts';
+import type { User } from '../../connection/users.ts';
+import { entryChange, entryIn, entryPrefix } from '../../files/file-entries.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import { storedWritesOf, writePrefix } from '../../outbox/stored-writes.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
-import { fileIdsOf, queueNameOf } from '../queue/operation-queue.ts';
+import { fileIdsOf } from '../queue/operation-queue.ts';
 import { manifestKey, storedManifest } from '../rows/confirmed-copy.ts';
 import { devicePrefix, partOf, prefixOf } from '../storage/user-storage.ts';
 
@@ -12,7 +12,7 @@ import { devicePrefix, partOf, prefixOf } from '../storage/user-storage.ts';
 const servesQueue = (key: string): boolean => key === manifestKey || /^(outbox|numbers|file) /.test(key);
 
 /** A refused mutation counts, because it has the only copy of its user's input. */
-const unsentIn = async (part: DeviceStorage): Promise<readonly OutboxWrite[]> =>
+export const unsentIn = async (part: DeviceStorage): Promise<readonly OutboxWrite[]> =>
   (await storedWritesOf(part)).filter(({ state }) => state !== 'accepted');
 
 /** Lists keys without reading the bytes of files, if the storage can. */
@@ -22,7 +22,7 @@ async function keysOf(storage: DeviceStorage, user: User): Promise<readonly stri
   return keys.flatMap((key) => (key.startsWith(prefix) ? key.slice(prefix.length) : []));
 }
 
-const deleteKeys = async (storage: DeviceStorage, keys: readonly string[]): Promise<void> => {
+export const deleteKeys = async (storage: DeviceStorage, keys: readonly string[]): Promise<void> => {
   if (keys.length > 0) await storage.update([], () => new Map(keys.map((key) => [key, undefined])));
 };
 
@@ -65,36 +65,4 @@ export async function keepOnlyUnsent(storage: DeviceStorage, user: User, mayBeTy
     keys.filter((key) => !isKept(key)),
   );
   if (unsent.length === 0) await (mayBeTyping ? keepOnlySchema(part) : deleteKeys(storage, [devicePrefix + user]));
-}
-
-/**
- * A device names a store by a token's `sub` until it has learned the server's claim, and 0.4.0 never learned it. This
- * gives the unsent mutations of such a store to the user whom its manifest names, and deletes the rest.
- * @throws {StorageError}
- */
-export async function inheritMisnamed(storage: DeviceStorage, sub: string | undefined, user: User): Promise<void> {
-  if (sub === undefined || sub === subjectOf(user)) return;
-  const misnamed = partOf(storage, userOf(sub));
-  if (userOf((await storedManifest(misnamed))?.manifest.subject) !== user || subjectOf(user) === undefined) return;
-  const part = partOf(storage, user);
-  const unsent = await unsentIn(misnamed);
-  for (const id of new Set(unsent.flatMap(fileIdsOf))) await copyFile(id, misnamed, part);
-  const renamed = unsent.map(
-    (write) => [writePrefix + write.key, { ...write, user, source: queueNameOf(user) }] as const,
-  );
-  await part.update([], () => new Map(renamed));
-  await deleteKeys(
-    misnamed,
-    renamed.map(([key]) => key),
-  );
-  await keepOnlyUnsent(storage, userOf(sub), false);
-}
-
-async function copyFile(id: string, from: DeviceStorage, to: DeviceStorage): Promise<void> {
-  const entry = entryIn(await from.read(entryPrefix + id), id);
-  for (let place = 0; place < placesOf(entry); place += 1) {
-    const chunk = await from.read(chunkKey(id, place));
-    await to.update([], () => chunk);
-  }
-  if (entry) await to.update([], () => new Map([[entryPrefix + id, entry]]));
 }

@@ -14,13 +14,12 @@ import { RequestError } from '../../connection/request-error.ts';
 import { Retry } from '../../connection/retry.ts';
 import { sleep } from '../../connection/retry-after.ts';
 import { anySignal } from '../../connection/signals.ts';
-import { idsIn } from '../../connection/token-claims.ts';
 import { isSomebody, type User } from '../../connection/users.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 import { devicePrefix } from '../storage/user-storage.ts';
 import type { Absence } from './absence.ts';
-import { inheritMisnamed, keepOnlyUnsent } from './leftovers.ts';
+import { keepOnlyUnsent } from './leftovers.ts';
 
 interface NextSession {
   readonly user: User;
@@ -74,10 +73,7 @@ export class SessionEnds {
     await Promise.all([options.after, this.#tasks.settled()]);
     if (this.#hasEnded(user)) return await this.#cleanUp(user);
     void this.#cleanUp();
-    if (!isSomebody(user)) return;
-    this.#endAbsentUser(user).catch(ignore);
-    const sub = idsIn(this.#signedIn?.user === user ? (this.#signedIn.accessToken ?? '') : '').get('sub');
-    await inheritMisnamed(this.#storage, sub, user).catch(ignore);
+    if (isSomebody(user)) this.#endAbsentUser(user).catch(ignore);
   }
 
   get #signedIn() {

@@ -14,7 +14,7 @@ const optionalCode = [
   /^clients\/client\/moves\/(kept-rows|recent-operations)/,
   /^clients\/client\/mutations\/(held-numbers|number-block)/,
   /^replica\/query\/text\/(words|word-counts|folding)/,
-  /^clients\/migrations\/(operations|tanstack-writes)/,
+  /^clients\/migrations\/(device\/|tanstack-writes)/,
 ];
 
 it('with esbuild, the chunks of a plain app have no code of an optional feature', async () => {

@@ -1,10 +1,10 @@
 /** A device stores no password, neither in its queue nor in its list of refusals. */
 import { GraphQLError } from 'graphql';
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { isSecretName } from '../../../../clients/device/secrets.ts';
 import { collection, defineCollections, type Resolvers, signedIn, string } from '../../../../definitions/language.ts';
 import { jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
-import { openWorld } from '../../../world/present.ts';
+import { openWorld, pass } from '../../../world/present.ts';
 import { World } from '../../../world/world.ts';
 import { storedText } from './stored-text.ts';
 
@@ -48,14 +48,16 @@ async function open() {
   const site = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret } });
   const device = await world.openDevice({ name: 'phone', token: await tokenOf({ sub: 'ann' }), server: site.at(0) });
   const optimistic = { rename: () => undefined };
-  const { client } = device.openTab({ sync: [{ collection: 'profiles' }], resolvers, optimistic });
+  const openTab = () => device.openTab({ sync: [{ collection: 'profiles' }], resolvers, optimistic });
+  const tab = openTab();
+  const { client } = tab;
   await client.synced();
   const run = (field: string, input: Input) =>
     world.within(
       20_000,
       client.execute(`mutation ($input: ProfileEdit!) { ${field}(input: $input) { name } }`, { input }),
     );
-  return { device, client, run };
+  return { device, tab, openTab, client, run };
 }
 
 const withPassword = { name: 'Ann', password: 'hunter2' };
@@ -102,6 +104,68 @@ it.each([
 
   expect(errors).toBeUndefined();
   expect(client.status.get().waiting).toBe(1);
+});
+
+describe('a mutation that 0.4.0 has stored with a password', () => {
+  async function stored(field: string, state: 'queued' | 'refused') {
+    const { device, tab, openTab, run } = await open();
+    device.goOffline();
+    // The present client stores only a password that is written into a row.
+    await run(field, { name: 'Annie', password: field === 'saveLogin' ? 'hunter2' : '' });
+    await tab.close();
+    const errors = state === 'refused' ? [{ message: 'No', extensions: { code: 'FORBIDDEN' } }] : undefined;
+    const asOld = (key: string, part: unknown) =>
+      key === 'password' ? 'hunter2' : key === 'claims' ? undefined : part;
+    const writes = [...(await device.storage.read(''))].filter(([key]) => key.includes('outbox write'));
+    const old = writes.map(
+      ([key, write]) => [key, { ...JSON.parse(JSON.stringify(write, asOld)), state, errors }] as const,
+    );
+    await device.storage.update([], () => new Map(old));
+    expect(await storedText(device)).toContain('hunter2');
+    device.goOnline();
+    return { device, openTab };
+  }
+
+  it.each([
+    ['editProfile', 'refused'],
+    ['rename', 'refused'],
+    ['editProfile', 'queued'],
+  ] as const)('loses it, and keeps its other input, if %s was %s', async (field, state) => {
+    const { device, openTab } = await stored(field, state);
+
+    const first = openTab();
+    await pass(10_000);
+    await first.close();
+
+    expect(await storedText(device)).not.toContain('hunter2');
+    const { client } = openTab();
+    await client.synced();
+    const code = state === 'queued' ? 'WRONG_PASSWORD' : 'FORBIDDEN';
+    expect(client.status.get().refused).toMatchObject([{ variables: { input: { name: 'Annie' } }, error: { code } }]);
+  });
+
+  it('loses it although its user has signed out', async () => {
+    const { device, openTab } = await stored('editProfile', 'refused');
+    device.token = undefined;
+
+    openTab();
+    await pass(10_000);
+
+    expect(await storedText(device)).toContain('Annie');
+    expect(await storedText(device)).not.toContain('hunter2');
+  });
+
+  it('keeps it if it was meant for a row', async () => {
+    const { openTab } = await stored('saveLogin', 'refused');
+    const first = openTab();
+    await pass(10_000);
+    await first.close();
+
+    const { client } = openTab();
+    await client.synced();
+
+    expect(client.status.get().refused).toMatchObject([{ variables: { input: { password: 'hunter2' } } }]);
+  });
 });
 
 it('tells a secret by the words of its name', () => {
