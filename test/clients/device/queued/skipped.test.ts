@@ -10,6 +10,7 @@ import {
   string,
 } from '../../../../definitions/language.ts';
 import { openWorld, pass, until } from '../../../world/present.ts';
+import type { WorldServer } from '../../../world/server.ts';
 import { World } from '../../../world/world.ts';
 
 beforeEach(openWorld);
@@ -64,6 +65,7 @@ const collections = defineCollections(model, {
       toggle(id: ID!, text: String!): Boolean
       drop(id: ID!, text: String!): Boolean
     }`,
+  spokes: { shop: { jobs: { write: true }, logs: { write: true } } },
   resolvers,
   serverResolvers: {
     Mutation: {
@@ -84,8 +86,8 @@ const closing = 'updateJob(id: "a", set: { isClosed: true })';
 const input = { id: 'a', text: 'The pump leaks' };
 
 /** @param job whether the device has the job */
-async function open(job: 'shown' | 'lacking') {
-  const server = (await World.present.openSite({ collections })).at(0);
+async function open(job: 'shown' | 'lacking', given?: WorldServer) {
+  const server = given ?? (await World.present.openSite({ collections })).at(0);
   const write = async (field: string) =>
     expect((await server.ask(`mutation { ${field} { __typename } }`)).errors).toEqual([]);
   await write('upsertJob(job: { _id: "a" })');
@@ -153,8 +155,8 @@ describe('V140: is listed with its input and the result of the server', () => {
 });
 
 describe('a skipped mutation whose answer is lost', () => {
-  async function openWithLostAnswer(name: string) {
-    const opened = await open('lacking');
+  async function openWithLostAnswer(name: string, server?: WorldServer) {
+    const opened = await open('lacking', server);
     await opened.write(closing);
     opened.device.line.delay(300);
     void opened.send(name);
@@ -168,6 +170,24 @@ describe('a skipped mutation whose answer is lost', () => {
     const { openTab, listed, logCount } = await openWithLostAnswer('reportAndLog');
 
     expect(await listed(openTab())).toEqual([entry('SKIPPED', isClosed)]);
+    expect(await logCount()).toBe(1);
+  });
+
+  it.each([
+    ['a replica', 'another replica'],
+    ['a spoke', 'its hub'],
+    ['a hub', 'its spoke'],
+  ])('at %s is listed by %s, and is committed once', async (from, to) => {
+    const hub = await World.present.openSite({ collections, replicas: 2 });
+    const spoke = await hub.openSpoke('shop', { kind: 'shop' });
+    const first = from === 'a spoke' ? spoke.at(0) : hub.at(0);
+    const { device, openTab, listed, logCount } = await openWithLostAnswer('reportAndLog', first);
+    await World.present.settled();
+
+    device.line.leadTo(to === 'its spoke' ? spoke.at(0) : hub.at(1));
+
+    expect(await listed(openTab())).toMatchObject([{ variables: input, code: 'SKIPPED' }]);
+    await World.present.settled();
     expect(await logCount()).toBe(1);
   });
 
