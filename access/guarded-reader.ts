@@ -9,6 +9,7 @@ import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/gro
 import { checkGroupCount, type Group, type Grouping, readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { masksOver } from '../replica/query/filters/masks.ts';
+import { isPath } from '../replica/query/hidden-fields.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
@@ -26,11 +27,11 @@ import { type Masked, masked } from './masked-queries.ts';
 import { PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
 import type { ReadFrom } from './rule-filter.ts';
-import { isPlain } from './rule-filter.ts';
+import { isPlain, masksOfRules } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
 import { type PastChange, type PastJudge, type SeenSides, seenPastChange, seenSides } from './seen-change.ts';
 import { unlimitedJudge, type VersionJudge, versionJudge } from './seen-versions.ts';
-import { both, checkQuery, checkRead, isVisible, predicateOf, seen, shownPart } from './sight.ts';
+import { both, checkQuery, checkRead, isVisible, maskedIn, predicateOf, seen, shownPart } from './sight.ts';
 import type { Referred, Verdicts } from './verdicts.ts';
 
 export class GuardedReader {
@@ -76,6 +77,14 @@ export class GuardedReader {
   /** The fields that the principal may not read in a collection. */
   hidden(collection: string): readonly Path[] {
     return this.rights.hidden(collection);
+  }
+
+  /** The fields that rules keep from the principal in one document. */
+  hiddenIn({ collection, id }: DocumentKey): readonly Path[] {
+    const masks = masksOfRules(this.rights.masks(collection));
+    const whole = masks.length > 0 ? this.#reader.get(collection, id) : undefined;
+    const hidden = this.hidden(collection);
+    return whole ? [...hidden, ...maskedIn(masks, whole, this.referred).filter(isPath)] : hidden;
   }
 
   /** A document of a system collection. Rules do not cover these: the caller decides who may know its content. */

@@ -19,7 +19,7 @@ export type SharedDefinitions = DefinedCollections &
   Partial<Pick<Definitions, 'api'>>;
 
 export type SharedReader = AttachmentReader &
-  Partial<Pick<GuardedReader, 'noteRead' | 'groups'>> &
+  Partial<Pick<GuardedReader, 'noteRead' | 'groups' | 'hiddenIn'>> &
   Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'visibleFilter'> & {
     /** Whether a device has this row. Unlike `get`, it never needs the server. */
     holds?(collection: string, id: string): boolean;
@@ -45,6 +45,9 @@ export interface SharedTransaction {
   ): Steps<readonly Item[]>;
 }
 
+/** Gets the value of a field, by its stored key, before the app's code does. It may refuse the read. */
+export type FieldGuard = (key: string, value: unknown) => unknown;
+
 export interface SharedContext {
   readonly principal: Principal;
   readonly definitions: SharedDefinitions;
@@ -53,6 +56,8 @@ export interface SharedContext {
   readonly checkingReader?: () => SharedReader;
   /** Set with `checkingReader`: learns of each field that the app reads in a tool's document. */
   readonly onFieldRead?: (typed: TypedDocument, key: string) => void;
+  /** Set at the server for the resolver of a mutation. @see guardWhile */
+  readonly guardOf?: (typed: TypedDocument, reader: SharedReader) => FieldGuard | undefined;
   readonly attachments: Pick<Attachments, 'fileUrl'>;
   readonly turns: Pick<OperationTurns, 'run' | 'runNow'>;
   readonly memory: Pick<RequestMemory, 'retain' | 'retainValue' | 'retainWritten' | 'retainBehindSet' | 'hold'> &

@@ -3,6 +3,7 @@ import { contextCacheSymbol } from '@pothos/core';
 import { type GraphQLField, type GraphQLFieldResolver, responsePathAsArray } from 'graphql';
 import { BadUserInputError } from '../common/errors.ts';
 import type { Context } from '../resolvers/context.ts';
+import { guardWhile } from '../resolvers/typed/hidden-reads.ts';
 import { type CallingContext, ResolverCall } from '../resolvers/typed/resolver-call.ts';
 import { cacheKeyOf } from './plugin-context.ts';
 
@@ -41,5 +42,6 @@ function checkAllowsDryRun(name: string, { allowsDryRun, guarded }: Field['exten
 
 function contextOf(resolverCall: ResolverCall, context: Context): CallingContext {
   const caches = { [contextCacheSymbol]: cacheKeyOf(context) };
-  return { ...context, ...caches, resolverCall, asAdmin: () => contextOf(resolverCall, context.asAdmin()) };
+  const guardOf = guardWhile(() => resolverCall.isRunning && resolverCall.isKept);
+  return { ...context, ...caches, resolverCall, guardOf, asAdmin: () => contextOf(resolverCall, context.asAdmin()) };
 }

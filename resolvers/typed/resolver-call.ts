@@ -24,7 +24,7 @@ export interface CallOptions {
 /** The calls of one operation that have to be kept, by their place in the response. */
 export type ResolverCalls = Map<string, ResolverCall>;
 
-export interface CallingContext extends Context {
+export interface CallingContext extends Context, Pick<SharedContext, 'guardOf'> {
   /** Set in a mutation with resolvers that only the server has. All executions of its request share them. */
   readonly resolverCalls?: ResolverCalls | undefined;
   /** Set for each of those resolvers. */

@@ -12,6 +12,7 @@ import {
   type ValueObject,
 } from '../../replica/values/value.ts';
 import type { TypedDocument } from '../nodes.ts';
+import type { FieldGuard } from '../shared-context.ts';
 import { documentField } from './values.ts';
 
 /** Learns of each field that an app's code reads, by its stored key. */
@@ -20,10 +21,12 @@ export type FieldObserver = (typed: TypedDocument, key: string) => void;
 export class ResolverDocument {
   #typed: TypedDocument;
   #observer: FieldObserver | undefined;
+  readonly #guard: FieldGuard | undefined;
 
-  constructor(typed: TypedDocument, observer: FieldObserver | undefined) {
+  constructor(typed: TypedDocument, observer: FieldObserver | undefined, guard?: FieldGuard) {
     this.#typed = typed;
     this.#observer = observer;
+    this.#guard = guard;
   }
 
   get _id(): string {
@@ -42,9 +45,10 @@ export class ResolverDocument {
   }
 
   /** A field's value, for the app's code. */
-  static read(own: ResolverDocument, key: string): Value | undefined {
+  static read(own: ResolverDocument, key: string, field: FieldDefinition): unknown {
     own.#observer?.(own.#typed, key);
-    return documentField(own.#typed, key);
+    const value = shownTo(field, documentField(own.#typed, key));
+    return own.#guard ? own.#guard(key, value) : value;
   }
 
   static observe(own: ResolverDocument, observer: FieldObserver | undefined): void {
@@ -63,6 +67,7 @@ export class ResolverDocument {
   }
 
   toJSON(): object {
+    if (this.#guard) return resolverDocument(this.#typed, this.#observer).toJSON();
     const names = ['_id', ...Object.entries(this.#typed.definition.fields).map(nameOf)];
     return Object.fromEntries(names.map((name) => [name, Reflect.get(this, name)]));
   }
@@ -83,15 +88,18 @@ const classOf = memoized((definition: CollectionDefinition): typeof ResolverDocu
     for (const name of [nameOf([key, field]), ...idNames(key, field).slice(0, 1)])
       Object.defineProperty(made.prototype, name, {
         get(this: ResolverDocument) {
-          return shownTo(field, ResolverDocument.read(this, key));
+          return ResolverDocument.read(this, key, field);
         },
       });
   }
   return made;
 });
 
-export const resolverDocument = (typed: TypedDocument, observer?: FieldObserver): ResolverDocument =>
-  new (classOf(typed.definition))(typed, observer);
+export const resolverDocument = (
+  typed: TypedDocument,
+  observer?: FieldObserver,
+  guard?: FieldGuard,
+): ResolverDocument => new (classOf(typed.definition))(typed, observer, guard);
 
 const memberOf = (map: ValueObject, key: string): Value | undefined => (Object.hasOwn(map, key) ? map[key] : undefined);
 

@@ -11,6 +11,7 @@ import { type NewId, seeded } from '../device-operation.ts';
 import { RequestMemory } from '../request-memory.ts';
 import { checking } from './checking-reader.ts';
 import { type Footprint, footprintOf, notingWrites } from './footprint.ts';
+import { guardWhile } from './hidden-reads.ts';
 import type { CallingContext } from './resolver-call.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 import { shown } from './resolver-writer.ts';
@@ -104,15 +105,23 @@ function requestAnyResult(context: Context, run: Run, merges: boolean): unknown 
 }
 
 function request<Result extends StoredDocument | readonly StoredDocument[]>(
-  context: Context,
+  context: CallingContext,
   merges: boolean,
   run: (tools: MutationTools) => Result,
 ): Result {
   const { transaction, device } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');
   const footprint = footprintOf(context);
-  const write = (writer: GuardedWriter, newId: NewId) =>
-    writer.atomically(() => run(notingWrites(toolsOf(context, writer, newId, merges, footprint), footprint)));
+  const write = (writer: GuardedWriter, newId: NewId) => {
+    let isRunning = true;
+    const guardOf = guardWhile(() => isRunning || (context.resolverCall?.isRunning ?? false));
+    try {
+      const tools = toolsOf({ ...context, guardOf }, writer, newId, merges, footprint);
+      return writer.atomically(() => run(notingWrites(tools, footprint)));
+    } finally {
+      isRunning = false;
+    }
+  };
   try {
     return transaction.request(seeded(device, write));
   } catch (error) {

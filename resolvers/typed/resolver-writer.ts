@@ -8,6 +8,7 @@ import { onlyComplete } from '../complete.ts';
 import type { NewId } from '../device-operation.ts';
 import { checkName, hasIn, idNamedBy, namedId, writableId } from '../document-names.ts';
 import { checkWhole } from '../documents.ts';
+import type { TypedDocument } from '../nodes.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
 import { removeDocument } from '../write-requests.ts';
@@ -20,15 +21,18 @@ import { type ResolverDocument, resolverDocument } from './resolver-documents.ts
 import { checkOptions } from './tool-options.ts';
 import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
 
+const forResolver = (typed: TypedDocument, { onFieldRead, guardOf, reader }: SharedContext): ResolverDocument =>
+  resolverDocument(typed, onFieldRead, guardOf?.(typed, reader));
+
 export const shown = (document: StoredDocument, context: SharedContext): ResolverDocument =>
-  resolverDocument({ definition: definitionOf(context, document.collection), document }, context.onFieldRead);
+  forResolver({ definition: definitionOf(context, document.collection), document }, context);
 
 export function getDocument(context: SharedContext, collection: string, id: string): ResolverDocument | undefined {
   const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
   const { device, reader } = context;
   const isFound = found !== undefined;
   device?.observer?.got?.({ collection, id: idNamedBy(collection, id, hasIn(reader)) }, reader.isUnlimited, isFound);
-  return found && resolverDocument(found, context.onFieldRead);
+  return found && forResolver(found, context);
 }
 
 export interface ResolverQuery extends TypedQueryArguments {
