@@ -96,7 +96,7 @@ function isPlain(field: Field): boolean {
 }
 
 /** A reverse field that all readers may select tells them each value of its reference. */
-function showsReverse(stored: FieldDefinition, { schema, definitions }: Scope): boolean {
+export function showsReverse(stored: FieldDefinition, { schema, definitions }: Omit<Scope, 'definition'>): boolean {
   const { to = '', reverse = '' } = referenceIn(stored) ?? {};
   const target = schema.getType(definitions.get(to)?.type ?? '');
   const field = isObjectType(target) ? target.getFields()[reverse] : undefined;

@@ -1,4 +1,4 @@
-/** Finds the collections that devices could sync although a directive guards them, or the schema lacks them. */
+/** Finds the collections that devices could sync whole although a directive guards them, or no query lists them. */
 import {
   type GraphQLField,
   type GraphQLObjectType,
@@ -8,10 +8,11 @@ import {
   isObjectType,
 } from 'graphql';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
-import { noRules, type Rule } from '../definitions/rules.ts';
+import { type Grantee, noRules, type Rule } from '../definitions/rules.ts';
 import { narrowForUsers } from './app-schema.ts';
 import { isCustomField } from './extension.ts';
 import { admitsMore, type Guard, guardInWords, guardsOfField, guardsOfType, likelyRuleOf } from './guards.ts';
+import { listedCollections } from './listed-collections.ts';
 import { type ResolverWords, resolverWordsIn } from './resolver-texts.ts';
 
 type Field = GraphQLField<unknown, unknown>;
@@ -27,7 +28,9 @@ export function exposedCollections(
   const resolvers = resolverWordsIn(schema);
   return collections.flatMap((definition) => {
     const type = schema.getType(definition.type);
-    const problem = isObjectType(type) ? guardProblem(definition, type, ways) : unshownProblem(definition, resolvers);
+    const problem =
+      (isObjectType(type) ? guardProblem(definition, type, ways) : unshownProblem(definition, resolvers)) ??
+      unlistedProblem(definition, schema, definitions);
     return problem ? `collection ${JSON.stringify(definition.name)}: ${problem}` : [];
   });
 }
@@ -43,6 +46,17 @@ function unshownProblem(definition: CollectionDefinition, resolvers: readonly Re
   const wide = blanketRules(definition).find(({ grantee }) => grantee.to !== 'roles');
   if (user === undefined || wide === undefined || users.some(({ isShared }) => isShared)) return undefined;
   return `your schema lacks ${definition.type}, and only server resolvers such as ${user.name} use it, but users' devices can sync all its documents: add api: false to its options. If devices need it, write read: ${wide.grantee.to}(true)`;
+}
+
+/** A ported resolver often decides who gets which documents, but a device may sync all that the rule allows. */
+function unlistedProblem(definition: CollectionDefinition, schema: GraphQLSchema, definitions: Definitions) {
+  if (definitions.api.generated) return undefined;
+  const isListed = (users: Grantee) => listedCollections({ schema, definitions }, users).has(definition.name);
+  const to = blanketRules(definition).find(({ grantee }) => grantee.to !== 'roles' && !isListed(grantee))?.grantee.to;
+  return (
+    to &&
+    `devices can sync all its documents, whatever your resolvers pick. If these show only some, such as the caller's own or the published ones, put their filter into the rule: read: ${to}({ … }). If these users may read all, write read: ${to}(true)`
+  );
 }
 
 function guardProblem(definition: CollectionDefinition, type: GraphQLObjectType, ways: Ways): string | undefined {

@@ -12,6 +12,7 @@ const aboutRules = [
   "A field's read rule stands in its options, as in string({ read: [] }), and binds resolvers too:",
   '  read: []      only the admin, and asAdmin() in a server resolver, can read and write the field',
   '  read: anyone  whoever may read the document, also on their device',
+  "If a resolver picks documents by such a field, move that filter into the collection's read rule, which can test any field",
 ];
 
 export function exposedFields(

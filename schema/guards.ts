@@ -34,16 +34,12 @@ export const guardsOfType = ({ extensions }: GraphQLObjectType): readonly Guard[
 
 export const guardInWords = ({ name, owner }: Guard): string => `@${name} of ${owner}`;
 
-/**
- * Only its function knows whom a guard admits. Its arguments give a hint: names among them are most likely roles,
- * except `USER`, by which many schemas mean anybody who has signed in.
- */
-function rolesNamedBy({ args }: Guard): readonly string[] {
-  const texts = Object.values(args)
+/** Only its function knows whom a guard admits. Its arguments give a hint: names among them are most likely roles. */
+const rolesNamedBy = ({ args }: Guard): readonly string[] =>
+  Object.values(args)
     .flat()
-    .filter((value) => typeof value === 'string');
-  return texts.some((text) => /^user$/i.test(text)) ? [] : texts.filter((text) => /^[a-z][\w:.-]*$/i.test(text));
-}
+    .filter((value) => typeof value === 'string')
+    .filter((text) => /^[a-z][\w:.-]*$/i.test(text));
 
 /** The text of the rule that most likely admits the same users. */
 export function likelyRuleOf(guard: Guard): string {

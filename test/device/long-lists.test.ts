@@ -8,7 +8,7 @@ vi.mock(import('../../common/limits/queries.ts'), async (original) => {
   return { queryLimits: Object.assign({ ...queryLimits }, { pageSize: 3 }) };
 });
 
-const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
+const access = { read: t.signedIn(true), create: t.signedIn, update: t.signedIn };
 const collections = {
   invoices: t.collection('Invoice', { name: t.string() }, { access }),
   lines: t.collection('Line', { invoice: t.reference('invoices', { reverse: 'lines' }) }, { access }),

@@ -113,7 +113,7 @@ describe.each(['server', 'device'] as const)('at the %s', (place) => {
     { generated: true, strict: undefined, isRefused: true },
     { generated: true, strict: false, isRefused: false },
   ])('a write refuses other keys as an import does: %o', async ({ generated, strict, isRefused }) => {
-    const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
+    const access = { read: t.signedIn(true), create: t.signedIn, update: t.signedIn };
     const collections = {
       users: t.collection('User', { name: t.string() }, { access, ...(strict === false && { strict }) }),
     };

@@ -41,7 +41,7 @@ function reasonsOf(
   if (answer?.kind !== 'uncovered') return [];
   const keeping = autoSync ? 'autoSync keeps its last value' : 'set autoSync to keep its last value';
   const remedy =
-    `${keeping}. The device runs a custom field that is in the option resolvers, ` +
+    `${keeping}. The device runs a custom field that is in the option resolvers and has no directive, ` +
     'and a generated query once its collection has access.read';
   const reasons = placedMessagesOf(answer).map((message) => message.replace('try again online', remedy));
   const verdict = autoSync?.verdictOn(request) ?? 'synced';

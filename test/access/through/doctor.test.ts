@@ -23,8 +23,11 @@ const topicsName = ['topics'] as const;
 
 async function openApp({ access, write, api, site }: App) {
   const fields = { title: string(), score: counter(Object({ write })) };
-  const topics = collection('Topic', fields, { access: { read: signedIn, ...access }, ...(api === false && { api }) });
-  const notes = collection('Note', { text: string() }, { access: { read: signedIn, create: signedIn } });
+  const topics = collection('Topic', fields, {
+    access: { read: signedIn(true), ...access },
+    ...(api === false && { api }),
+  });
+  const notes = collection('Note', { text: string() }, { access: { read: signedIn(true), create: signedIn } });
   const definitions = defineCollections(
     { topics, notes },
     {

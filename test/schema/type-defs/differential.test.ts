@@ -6,7 +6,7 @@ import * as t from '../../../definitions/language.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 import { operations, resolvers, typeDefs } from './resolver-forms.ts';
 
-const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn, remove: t.signedIn };
+const access = { read: t.signedIn(true), create: t.signedIn, update: t.signedIn, remove: t.signedIn };
 const collections = {
   tasks: t.collection('Task', { title: t.string(), due: t.dateTime(), day: t.date() }, { access }),
 };

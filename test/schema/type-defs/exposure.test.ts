@@ -9,7 +9,8 @@ import { faultsOf } from './start.ts';
 const changes = [...adapterCollectionDocuments].find((text) => text.includes('TidelineChanges'));
 const own = { generated: false };
 const readable = { access: { read: t.signedIn } };
-const all = (collection) => (_, __, tools) => tools.find(collection);
+/** The start reads the resolver's text, so the name must stand in it. */
+const all = (collection) => new Function('_', '__', 'tools', `return tools.find('${collection}')`);
 
 /** The lines about single cases, without the explanation that follows them. */
 const casesOf = async (collections, options) =>
@@ -185,7 +186,7 @@ describe('a collection', () => {
   const pays = (options) => ({ pays: t.collection('Pay', { sum: t.int() }, options) });
   const reading = (read) => pays({ access: { read } });
   const appOf = (sdl, api = own) => ({
-    typeDefs: `${declarations} directive @user on OBJECT | FIELD_DEFINITION ${sdl}`,
+    typeDefs: `${declarations} directive @user(role: String) on OBJECT | FIELD_DEFINITION ${sdl}`,
     resolvers: { Query: { pays: all('pays'), ...(sdl.includes('mine') && { mine: all('pays') }) } },
     directives: { auth, user: (resolve) => resolve },
     api,
@@ -216,6 +217,47 @@ describe('a collection', () => {
     expect(await faultsOf(reading(t.anyone), twice)).toEqual([]);
   });
 
+  it('needs the role of a directive even if that is USER, which a token may lack', async () => {
+    const app = appOf('type Pay { sum: Int } type Query { pays: [Pay] @user(role: "USER") }');
+
+    expect(await casesOf(reading(t.signedIn), app)).toEqual([
+      expect.stringMatching(/role\('USER'\).*signedIn\(true\)/),
+    ]);
+  });
+
+  const unpaid = { where: { sum: { eq: 0 } } };
+  const queryOf = (pays) => ({
+    ...appOf('type Pay { sum: Int } type Query { pays: [Pay] }'),
+    resolvers: { Query: { pays } },
+  });
+
+  it.each([
+    (_, __, { find }) => find('pays', { where: { sum: { eq: 0 } } }),
+    (_, __, { find }) => find('pays', unpaid),
+    (_, __, { find }) => find('pays', { first: 5, ...unpaid }),
+    (_, __, { find }) => find('pays').filter(({ sum }) => sum === 0),
+    (_, __, { find, principal }) => (principal.subject === 'ann' ? find('pays') : []),
+    (_, __, { get }) => [get('pays', 'a')],
+    (_, __, tools) => all('pays')(_, __, tools),
+  ])('must state which documents users may sync, if a resolver may show only some: %s', async (resolve) => {
+    expect(await casesOf(reading(t.signedIn), queryOf(resolve))).toEqual([
+      expect.stringMatching(/^collection "pays": .*sync all.*signedIn\(\{.*signedIn\(true\)/),
+    ]);
+    for (const read of [t.role('STAFF'), t.signedIn({ sum: { eq: 0 } }), t.signedIn(true)])
+      expect(await faultsOf(reading(read), queryOf(resolve))).toEqual([]);
+    expect(await faultsOf(reading(t.signedIn), { ...queryOf(resolve), api: { generated: true } })).toEqual([]);
+  });
+
+  it.each([
+    (_, __, { find }) => find('pays'),
+    (_, { first }, tools) => tools.find('pays', { orderBy: [{ sum: 'DESC' }], first }),
+  ])('may be open if a query lists it whole, and so may the reverse of a reference to it: %s', async (resolve) => {
+    const notes = t.collection('Note', { pay: t.reference('pays', { reverse: 'notes' }) }, readable);
+    const app = { ...queryOf(resolve), typeDefs: 'type Pay { sum: Int, notes: [Note] } type Query { pays: [Pay] }' };
+
+    expect(await faultsOf({ ...reading(t.anyone), notes }, { ...app, directives: {} })).toEqual([]);
+  });
+
   it('may be as open as its generated queries only if the app has asked for them', async () => {
     const sdl = 'extend type Query { pays: [Pay] @auth }';
 
@@ -231,7 +273,7 @@ describe('a collection', () => {
 
     expect(await casesOf(pays(readable), atServer)).toEqual([expect.stringContaining('add api: false')]);
     expect(await faultsOf(reading(t.signedIn(true)), atServer)).toEqual([]);
-    expect(await faultsOf(pays(readable), onDevices)).toEqual([]);
+    expect(await casesOf(pays(readable), onDevices)).toEqual([expect.stringContaining('signedIn(true)')]);
     await using site = await createTestSite({ collections: t.defineCollections(closed, atServer) });
     expect((await site.user('bob').execute('{ total }')).data).toEqual({ total: 0 });
   });

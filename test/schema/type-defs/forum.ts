@@ -68,7 +68,7 @@ export const moreTypeDefs = `
   }
 `;
 
-const open = { access: { read: t.signedIn, create: t.signedIn, update: t.signedIn } };
+const open = { access: { read: t.signedIn(true), create: t.signedIn, update: t.signedIn } };
 
 export const collections = {
   members: t.collection(

@@ -7,7 +7,7 @@ import { appSchema } from '../../../schema/app-schema.ts';
 import { loadSchema } from '../../../schema/load-schema.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 
-const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
+const access = { read: t.signedIn(true), create: t.signedIn, update: t.signedIn };
 const collections = {
   rooms: t.collection('Room', { name: t.string() }, { access }),
   bookings: t.collection(

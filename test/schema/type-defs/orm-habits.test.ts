@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import * as t from '../../../definitions/language.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 
-const access = { read: t.anyone, create: t.signedIn };
+const access = { read: t.anyone(true), create: t.signedIn };
 const collections = {
   users: t.collection('User', { name: t.string() }, { access }),
   photos: t.collection('Photo', { user: t.reference('users', { reverse: 'photos' }) }, { access }),

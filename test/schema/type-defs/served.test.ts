@@ -357,7 +357,7 @@ describe('api: { generated: false }', () => {
   });
 
   it.each(['scalar Upload', ''])('lets a device queue a file, and number a document offline: %j', async (scalar) => {
-    const access = { read: t.signedIn, create: t.through(['add'], t.signedIn) };
+    const access = { read: t.signedIn(true), create: t.through(['add'], t.signedIn) };
     const photos = t.collection(
       'Photo',
       { number: t.sequence({ reserve: 5, read: t.anyone }), file: t.attachment({ read: t.anyone }) },
