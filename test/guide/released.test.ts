@@ -26,6 +26,12 @@ const differences: readonly Difference[] = [
     reason: 'An app whose typeDefs define a root type must choose.',
   },
   {
+    page: 'docs/guide/bring-your-server.md',
+    shown: '{ title: string(), author, score',
+    today: "{ title: string(), author: string({ onCreate: claim('sub'), read: [] }), score",
+    reason: 'Devices got the author, which the SDL hides. Such a field needs a rule.',
+  },
+  {
     page: 'docs/guide/older-releases.md',
     shown: "collection('Order', { total: int() }) }",
     today: "collection('Order', { total: int() }) }, { api: { generic: true } }",
