@@ -58,7 +58,8 @@ export class TableSplitter implements Splitter {
 function parsed({ line, text }: Piece): Record<string, unknown> {
   if (typeof text !== 'string') throw new Error(`line ${line}: ${text.problem}`);
   try {
-    return Object(JSON.parse(text));
+    const json: unknown = JSON.parse(text);
+    return isRecord(json) ? json : {};
   } catch (cause) {
     throw new Error(`line ${line}: not valid JSON: ${cause instanceof Error ? cause.message : cause}`, { cause });
   }
