@@ -5,7 +5,7 @@
 import type { Connection } from '../connection/connection.ts';
 import type { User } from '../connection/users.ts';
 import { encryptions } from '../storage/encryption-port.ts';
-import { readableItems, setLocalItem, setSealedItem } from '../storage/local-items.ts';
+import { localItems, readableItems, setLocalItem, setSealedItem } from '../storage/local-items.ts';
 import type { Encryption } from '../storage/storage.ts';
 
 const keyOf = (name: string): string => `tideline user ${name}`;
@@ -20,6 +20,12 @@ export function storedUserOf(connection: Connection, name: string | undefined): 
   if (name === undefined) return undefined;
   const items = readableItems<{ readonly user?: User }>(keyOf(name), encryptions.get(connection));
   return items.get(keyOf(name))?.user;
+}
+
+/** The users of the names that begin with a prefix, by the rest of the name. Encrypted entries are left out. */
+export function storedUsers(prefix: string): ReadonlyMap<string, User> {
+  const items = localItems<{ readonly user?: User }>(keyOf(prefix));
+  return new Map(items.flatMap(([key, { user }]) => (user ? [[key.slice(keyOf(prefix).length), user]] : [])));
 }
 
 /** For later pages that start without a token. @param user undefined removes the entry */

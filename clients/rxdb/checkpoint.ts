@@ -7,7 +7,6 @@ import {
   getAllCollectionDocuments,
   getLastCheckpointDoc,
   getSingleDocument,
-  overwritable,
   type RxCollection,
   removeConnectedStorageFromCollection,
   setCheckpoint,
@@ -17,9 +16,24 @@ import { ignore } from '../../common/ignore.ts';
 import { isProgress, type StoredProgress } from '../migrations/rxdb-progress.ts';
 import type { LedgerOptions } from './ledger.ts';
 import { newRound } from './progress.ts';
+import { openStorage } from './storages.ts';
 
 type State = RxReplicationState<unknown, unknown>;
 type Checkpoint = Pick<LedgerOptions, 'load' | 'save'>;
+
+export interface CheckpointDocument {
+  readonly checkpointData?: StoredProgress;
+}
+
+export const checkpointId = 'down|1';
+
+/** It keeps its pushes, and loads all documents again. */
+export const withoutTokens = (stored: StoredProgress): StoredProgress => ({
+  ...stored,
+  tokens: null,
+  isLoading: true,
+  round: newRound(),
+});
 
 export function checkpoint(collection: RxCollection, replication: () => State, closed: AbortSignal): Checkpoint {
   const own: Checkpoint = {
@@ -54,26 +68,23 @@ async function takeOver(collection: RxCollection, replication: State, own: Check
   if (other === undefined) return;
   const found = await own.load();
   const { stored } = found && found.savedAt > other.savedAt ? found : other;
-  await own.save({ ...stored, tokens: null, isLoading: true, round: newRound() });
+  await own.save(withoutTokens(stored));
   for (const { remove } of others) await remove();
 }
 
 /** Those of this adapter that no running replication uses. */
 async function otherCheckpoints(collection: RxCollection, replication: State) {
-  const { storage, internalStore, name, token, multiInstance, password } = collection.database;
+  const host = collection.database;
   const running = REPLICATION_STATE_BY_COLLECTION.get(collection)?.filter((one) => !one.isStopped()) ?? [];
   const used = await Promise.all([replication, ...running].map(({ metaInfoPromise }) => metaInfoPromise));
-  const connected = (await getAllCollectionDocuments(internalStore))
+  const connected = (await getAllCollectionDocuments(host.internalStore))
     .filter(({ data }) => data.name === collection.name && data.version === collection.schema.version)
     .flatMap(({ data }) => data.connectedStorages);
   const found = [];
   for (const { collectionName, schema } of connected) {
     if (used.some((one) => one.collectionName === collectionName)) continue;
-    const instance = await storage.createStorageInstance<{ checkpointData?: StoredProgress }>({
-      ...{ databaseName: name, databaseInstanceToken: token, multiInstance, password },
-      ...{ collectionName, schema, options: {}, devMode: overwritable.isDevMode() },
-    });
-    const document = await getSingleDocument(instance, 'down|1');
+    const instance = await openStorage<CheckpointDocument>({ host, databaseName: host.name }, collectionName, schema);
+    const document = await getSingleDocument(instance, checkpointId);
     const stored = document?.checkpointData;
     const remove = async () => {
       await instance.remove();

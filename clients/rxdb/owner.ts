@@ -7,12 +7,13 @@
 import type { RxCollection } from 'rxdb';
 import { ignore } from '../../common/ignore.ts';
 import type { Connection } from '../connection/connection.ts';
+import type { HasEnded } from '../connection/ended-sessions.ts';
 import { BlockedError, finalErrors } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { lastUserOf, mayInherit, storeLastUser } from '../outbox/last-user.ts';
 import { isEdited } from './edits.ts';
 import type { LocalCopy } from './local-copy.ts';
-import { Records } from './records.ts';
+import { type RecordStore, Records } from './records.ts';
 
 export interface OwnerOptions {
   readonly collection: RxCollection;
@@ -38,9 +39,16 @@ interface Stored {
 /** How many milliseconds an edit waits to learn who makes it. */
 const longestLook = 100;
 
-export const ownerKeyOf = ({ name }: RxCollection): string => `tideline owner ${name}`;
+export const ownerKeyOf = ({ name }: Pick<RxCollection, 'name'>): string => `tideline owner ${name}`;
 
-export const storeNameOf = ({ database }: RxCollection): string => `rxdb ${database.name}`;
+export const storePrefix = 'rxdb ';
+
+export const storeNameOf = ({ database }: RxCollection): string => storePrefix + database.name;
+
+export async function hasOwnerLeft(database: RecordStore, name: string, hasEnded: HasEnded): Promise<boolean> {
+  const user = (await new Records<Stored>(database).read(ownerKeyOf({ name })))?.user;
+  return user != null && hasEnded(user);
+}
 
 export class Owner {
   readonly #options: OwnerOptions;

@@ -13,10 +13,12 @@ const context = 'OTHER';
 
 const recordsAtOnce = 1_000;
 
-export class Records<Data extends object> {
-  readonly #database: Pick<RxDatabase, 'internalStore' | 'token'>;
+export type RecordStore = Pick<RxDatabase, 'internalStore' | 'token'>;
 
-  constructor(database: Pick<RxDatabase, 'internalStore' | 'token'>) {
+export class Records<Data extends object> {
+  readonly #database: RecordStore;
+
+  constructor(database: RecordStore) {
     this.#database = database;
   }
 

@@ -12,11 +12,13 @@ import { Lock } from '../connection/lock.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { type Synced, statusOf } from '../connection/status.ts';
+import { onEndedSessions } from '../connection/token-sessions.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { storageErrorOf } from '../storage/storage.ts';
 import { exclusively } from '../storage/tabs.ts';
 import { checkpoint } from './checkpoint.ts';
 import { countersIn } from './counters.ts';
+import { forgetterOf, lockNameOf } from './ended-copies.ts';
 import { Ledger } from './ledger.ts';
 import { LocalCopy } from './local-copy.ts';
 import { Owner, storeNameOf } from './owner.ts';
@@ -77,7 +79,7 @@ export function replicateTideline<Collection extends RxCollection>(
   copy.recordEdits();
   const lock = new Lock();
   const betweenSteps = (work: () => Promise<void>) =>
-    lock.run(() => exclusively(`${database.name} tideline ${collection.name}`, work));
+    lock.run(() => exclusively(lockNameOf(database.name, collection.name), work));
   const keepEdits = (): void => placeholders.serveOwner();
   const owner = new Owner({ collection, connection, copy, closed, betweenSteps, keepEdits });
   const user = () => owner.user;
@@ -180,6 +182,8 @@ export function replicateTideline<Collection extends RxCollection>(
     },
   });
   shareStatus({ database, connection, name: `tideline ${place}`, identifier: replicationIdentifier, status, closed });
+  const forget = forgetterOf(collection, betweenSteps, closed);
+  onEndedSessions(connection, (hasEnded) => void forget(hasEnded).catch(failed), closed);
   void database.waitForLeadership().then(() => placeholders.awaitEdits());
   replication.onCancel.push(() => {
     ending.abort();

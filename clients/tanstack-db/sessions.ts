@@ -2,15 +2,18 @@
 
 import { type Collection, deepEquals, type SyncConfigRes, type Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
+import type { HasEnded } from '../connection/ended-sessions.ts';
 import { withValueAt } from '../connection/keypath.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { type Status, statusOf } from '../connection/status.ts';
+import { onEndedSessions } from '../connection/token-sessions.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { mayInherit } from '../outbox/last-user.ts';
 import { rowOf } from './changes.ts';
 import type { CollectionWrites, Unsent } from './collection-writes.ts';
 import type { Copies } from './copies.ts';
+import { forgetCopiesOfEndedSessions, forgetEndedCopies } from './ended-copies.ts';
 import type { Batch, Sink } from './live-rows.ts';
 import { Overlay } from './overlay.ts';
 import type { Seen } from './seen.ts';
@@ -95,12 +98,22 @@ export class Sessions<Row extends Identified> {
       const user = this.#userAfter(present, met);
       if (user !== present) open(user);
     };
+    // A session has its rows in memory, and would show and store them again.
+    const leave = async (hasEnded: HasEnded) => {
+      if (present === undefined || !hasEnded(present)) return;
+      const left = closed;
+      left?.abort();
+      await forgetEndedCopies(hasEnded);
+      if (closed === left) open(present);
+    };
     const first = async () => {
       const [met, resident] = await Promise.all([connection.user(), copies.resident()]);
       const presumed = mayInherit(resident, writes.lastUser) ? resident : undefined;
       const user = isSomebody(met) ? met : presumed;
       open(user);
       connection.onUser(meet, ended.signal);
+      forgetCopiesOfEndedSessions(connection);
+      onEndedSessions(connection, (hasEnded) => void leave(hasEnded), ended.signal);
       // The user may have changed while the storage was read.
       void connection.user();
       return user;

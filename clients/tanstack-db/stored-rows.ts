@@ -134,6 +134,20 @@ export const storeChange = (
     return isDue;
   });
 
+/** Deletes the rows of all filters. */
+export async function deleteRows(transaction: Writing): Promise<void> {
+  const state = transaction.objectStore('state');
+  const [filters = [], tokens, writes]: [string[] | undefined, StoredTokens | undefined, number] = await Promise.all([
+    state.get('filters'),
+    state.get('tokens'),
+    transaction.objectStore('writes').count(),
+  ]);
+  for (const filter of [undefined, ...filters]) clear(transaction, filter);
+  unwrap(state).delete('filters');
+  // The unsent writes of a released adapter are based on its tokens.
+  if (writes > 0 && tokens && !tokens.isOfFilter) unwrap(state).put(tokens, 'tokens');
+}
+
 function clear(transaction: Writing, filter: string | undefined): void {
   const state = unwrap(transaction.objectStore('state'));
   state.delete(under(filter ?? 'conflicts'));

@@ -8,11 +8,11 @@
  */
 
 import type { Connection } from '../connection/connection.ts';
-import { endedSessionsOf } from '../connection/ended-sessions.ts';
 import { newKey } from '../connection/random.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { type RefusedWrite, type Status, type SyncStatus, statusOf } from '../connection/status.ts';
+import { onEndedSessions } from '../connection/token-sessions.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { migrateYjsEdits } from '../migrations/yjs-edits.ts';
 import { lastUserOf, mayInherit, storedUserOf, storeLastUser } from '../outbox/last-user.ts';
@@ -230,7 +230,7 @@ export class TextWrites implements WriteSource {
     const common = { source: this.name, collection, address: connection.lastAddress };
     const adopted = stored && migrateYjsEdits(stored.database, this.#store, common);
     const [resident] = await Promise.all([stored?.resident(), adopted, loaded]);
-    endedSessionsOf(connection).subscribe((hasEnded) => void (hasEnded && this.#stored?.forget(hasEnded)));
+    onEndedSessions(connection, (hasEnded) => void this.#stored?.forget(hasEnded));
     this.#meet(resident && mayInherit(resident, this.#lastUser) ? resident : nobody);
     connection.onUser((seen) => {
       this.#claim(seen);

@@ -33,7 +33,7 @@ export class DeviceLayer {
     // The outbox notes since when the device is connected, so it exists before the first session.
     Outbox.of(connection);
     this.absence = new Absence(storage, resolvers);
-    this.#sessionEnds = new SessionEnds(connection, storage, this.absence);
+    this.#sessionEnds = new SessionEnds(connection, storage);
     this.lastWrites = new LastWrites(connection, parts.storageKind);
     this.#parts = { ...parts, resolvers, absence: this.absence, lastWrites: this.lastWrites };
     this.adoptFormerWrites = formerWritesAdopter(connection, optional.migrations);

@@ -68,11 +68,6 @@ export class Absence {
     return user;
   }
 
-  /** Who was signed in before the app gave no token, until somebody's session has ended the absence. */
-  async user(): Promise<User | undefined> {
-    return absenceIn(await this.#storage.read(absenceKey))?.user;
-  }
-
   /** Keeps only a mutation that the device would have queued. Any other, such as a sign-in, may hold a secret. */
   async keep(known: User | undefined, request: ClientRequest, result: Result): Promise<void> {
     const user = await this.begin(known);

@@ -65,16 +65,17 @@ describe('TanStack DB', () => {
       expect(texts(collection.values())).toEqual(['later', 'of bob']);
     }
     expect(seen).toEqual(new Set(['of bob', 'later']));
+    await world.pass(retryMilliseconds);
     await next.cleanup();
     await page.close();
 
     device.goOffline();
     for (const [member, rows] of [
-      [ann, ['of ann']],
       [bob, ['later', 'of bob']],
+      [ann, []],
     ] as const) {
       const reopened = new Page(device, { ...quiet, offline: member.name }, { token: member.token });
-      await reopened.collection.preload();
+      await world.settled();
       expect(texts(reopened.rows)).toEqual(rows);
       await reopened.close();
     }

@@ -417,7 +417,7 @@ describe('a database of RxDB', () => {
     expect(app.reports()).toContainEqual(
       expect.objectContaining({ message: expect.stringContaining('is not signed in') }),
     );
-    expect(texts(await app.shown())).toEqual(['first']);
+    expect(await app.shown()).toEqual([]);
     app.setOnline(false);
     await app.reload();
     await world.pass(retryMilliseconds);

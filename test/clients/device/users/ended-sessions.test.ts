@@ -122,6 +122,19 @@ describe('with tokens', () => {
     expect(await left()).toEqual([]);
   });
 
+  it.each(['in its page', 'by a reload'])("deletes it when the token becomes another's %s", async (how) => {
+    const { device, tab, openTab, signIn, addPhoto, left } = await openAsAnn('token');
+    device.goOffline();
+    await addPhoto('queued picture');
+    if (how === 'by a reload') await tab.close();
+
+    await signIn('bob');
+    openTab();
+    await pass(10_000);
+
+    expect(await left([...traces, 'bytes of the queued picture'])).toEqual(['bytes of the queued picture']);
+  });
+
   it('keeps the store of a user who is signed in in another window', async () => {
     const { openTab, left } = await openAsAnn('token');
     const window: { token?: string } = {};
