@@ -103,8 +103,6 @@ export const leftWatchLimits = {
 
 /** The limits of the rows that a device keeps after its site has lost them. */
 export const lostRowLimits = {
-  /** Of one user. Each tab holds them in memory. */
-  rows: 100_000,
   /** Of one request and one stored entry, unless a single row is longer: eight seconds on the slowest line. */
   pageCharacters: 32 * kibibyte,
   pageRows: 500,

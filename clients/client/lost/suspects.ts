@@ -1,8 +1,8 @@
 /**
  * After a restore of the site, finds the rows that a batch drops or changes. These suspects are stored in the batch's
- * transaction, so that no crash loses them before the server has judged them.
+ * transaction, so that no crash loses them before the server has judged them. Their number needs no limit, because
+ * the device has held them as rows already.
  */
-import { lostRowLimits } from '../../../common/limits/devices.ts';
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
 import { sameJson } from '../../device/results.ts';
@@ -10,7 +10,7 @@ import type { SyncBatch } from '../../sync/batch.ts';
 import { idOf } from '../../sync/row-changes.ts';
 import type { ConfirmedCopy } from '../rows/confirmed-copy.ts';
 import { applyBatch } from '../rows/copy-changes.ts';
-import { type Page, pagesOf } from '../rows/lost-pages.ts';
+import { pagesOf } from '../rows/lost-pages.ts';
 import type { LostStore } from '../rows/lost-store.ts';
 
 /** This many rows are compared in about a millisecond. */
@@ -32,21 +32,8 @@ export function* applyKeepingSuspects(batch: SyncBatch, copy: ConfirmedCopy, los
     };
     for (const scope of copy.scopes)
       if (scope.collection === collection) yield* each(copy.rowsOf(scope.key), forgetIfSame, rowsAtOnce);
-    addWithinLimit(lost, yield* pagesOf(collection, token, rowsById.values()));
+    lost.add(yield* pagesOf(collection, token, rowsById.values()));
   }
-}
-
-function addWithinLimit(lost: LostStore, pages: readonly Page[]): void {
-  let room: number = lostRowLimits.rows;
-  for (const { rows } of lost.pages.get().values()) room -= rows.length;
-  const fitting: Page[] = [];
-  for (const page of pages) {
-    room -= page.rows.length;
-    if (room < 0) break;
-    fitting.push(page);
-  }
-  if (room < 0) console.error(`status.lost keeps ${lostRowLimits.rows} rows: the site may have lost further ones`);
-  lost.add(fitting);
 }
 
 function* rowsBeforeRestore(copy: ConfirmedCopy, { changes, scopes }: SyncBatch): Steps<RowsBeforeRestore> {

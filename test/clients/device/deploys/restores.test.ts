@@ -1,10 +1,9 @@
 /** A device whose site has gone back to a backup. */
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { applyKeepingSuspects } from '../../../../clients/client/lost/suspects.ts';
 import { ConfirmedCopy } from '../../../../clients/client/rows/confirmed-copy.ts';
 import { LostStore } from '../../../../clients/client/rows/lost-store.ts';
 import { memoryStorage } from '../../../../clients/storage/memory-storage.ts';
-import { lostRowLimits } from '../../../../common/limits/devices.ts';
 import { lossDocument } from '../../../../common/sync-documents.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { temporaryFolder } from '../../../replica/replicas.ts';
@@ -109,8 +108,7 @@ it('lists the lost rows of a large scope, which the device compares by digests',
   expect(lostRows(client).at(-1)).toMatchObject({ before: { text: 'edited' }, after: { text: 'old' } });
 });
 
-it('keeps no more suspects than its limit, and says so', () => {
-  using logged = vi.spyOn(console, 'error').mockReturnValue();
+it('keeps each row of a large device as a suspect', () => {
   const store = new LostStore(memoryStorage());
   const copy = new ConfirmedCopy();
   const batch = {
@@ -120,13 +118,12 @@ it('keeps no more suspects than its limit, and says so', () => {
     manifest: undefined,
     included: [],
   };
-  const rows = Array.from({ length: lostRowLimits.rows + 1 }, (_, place) => ({ value: { _id: `${place}` } }));
+  const rows = Array.from({ length: 100_001 }, (_, place) => ({ value: { _id: `${place}` } }));
   atOnce(applyKeepingSuspects({ ...batch, changes: [{ scope: 'k', rows }] }, copy, store));
 
   atOnce(applyKeepingSuspects({ ...batch, changes: [{ scope: 'k', initial: true, lostToken: 'lost' }] }, copy, store));
 
-  expect([...store.pages.get().values()].flatMap((page) => page.rows).length).toBe(lostRowLimits.rows);
-  expect(logged).toHaveBeenCalledOnce();
+  expect([...store.pages.get().values()].flatMap((page) => page.rows).length).toBe(rows.length);
 });
 
 it('lists the rows of a team that is lost with its members', async () => {
