@@ -6,6 +6,7 @@ import { WebSocket } from 'ws';
 import { fenceDocument } from '../../../common/fence-document.ts';
 import { patched } from '../../../common/json-patch.ts';
 import { amendmentDocument, modeDocument } from '../../../common/sync-documents.ts';
+import { LmdbLog } from '../../../replica/lmdb/log.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';
 import { bearer } from '../../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
@@ -149,13 +150,26 @@ it("V5: stops a device's batch at its first failure", async () => {
 it('V5: appends the operations of a batch together, and repeats their answers', async () => {
   const { ann, card } = await team();
   const batch = Array.from({ length: 64 }, (_, at) => queued(`k${at}`, { card }));
-  const { appends } = server.tideline.replica.counters;
-  // A batch pauses at the end of a turn, which on a slow machine is after each operation.
-  using _ = vi.spyOn(server.tideline.replica.turns, 'isOver', 'get').mockReturnValue(false);
+  const { replica } = server.tideline;
+  const { appends } = replica.counters;
+  // However slow the machine is, the first append lasts until the last operation is staged.
+  const allStaged = Promise.withResolvers<void>();
+  const [commit, { append }] = [replica.commit.bind(replica), LmdbLog.prototype];
+  let staged = 0;
+  using _commit = vi.spyOn(replica, 'commit').mockImplementation((transaction, author, check, subject, observer) =>
+    commit(transaction, author, check, subject, (write) => {
+      observer?.(write);
+      staged += 1;
+      if (staged === batch.length) allStaged.resolve();
+    }),
+  );
+  using _append = vi.spyOn(LmdbLog.prototype, 'append').mockImplementation(function (this: LmdbLog, ...given) {
+    return allStaged.promise.then(() => append.apply(this, given));
+  });
 
   await post(ann, batch);
 
-  expect(server.tideline.replica.counters.appends - appends).toBeLessThan(batch.length);
+  expect(replica.counters.appends - appends).toBeLessThanOrEqual(2);
   expect(await post(ann, batch)).toMatchObject(batch.map(() => ({ data: { updateCard: { card: { votes: 64 } } } })));
 });
 
