@@ -13,4 +13,4 @@ export const optionsIn = (context: Readonly<Record<string, unknown>> | null | un
 });
 
 /** The `id` of these types names a document. A cache that took it for their own would merge different objects. */
-export const typesWithoutIdentity: readonly string[] = ['UndoSkip', 'UndoSample'];
+export const typesWithoutIdentity: readonly string[] = ['UndoSkip', 'UndoSample', 'LiveRemoval', 'LiveMove'];

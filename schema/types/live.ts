@@ -39,7 +39,8 @@ export function addLive(builder: Builder): void {
   builder.objectType('LiveMove', {
     description: 'A document whose place in a live result changed.',
     fields: (t) => ({
-      id: t.id({ description: 'Global.', resolve: live.idInView }),
+      // Relay would select an `ID` unasked, and then store `from` and `to` in the document.
+      id: t.string({ description: 'Global.', resolve: live.idInView }),
       _id: t.exposeID('id', { description: argumentDescriptions.documentId }),
       from: t.exposeInt('from', { description: 'Its index in the result before the event.' }),
       to: t.exposeInt('to', { description: 'Its index in the result after the event.' }),

@@ -11,6 +11,7 @@ import {
 } from '../../resolvers/undo/undo.ts';
 import type { Builder } from '../builder/builder.ts';
 
+/** It is a `String`, because Relay's compiler selects an `id` of the type `ID` unasked. */
 const formerId = {
   description: 'The `_id`.',
   deprecationReason: 'Use `documentId`: a normalizing cache merges objects with the same `id`.',
@@ -22,7 +23,7 @@ export function addUndo(builder: Builder): void {
     fields: (t) => ({
       collection: t.exposeString('collection', { description: 'Its name.' }),
       documentId: t.exposeID('id', { description: 'The `_id`.' }),
-      id: t.exposeID('id', formerId),
+      id: t.exposeString('id', formerId),
       path: t.exposeString('path', { nullable: true, description: 'Null for the whole document.' }),
       reason: t.exposeString('reason', { description: 'Such as `WRITTEN_SINCE`.' }),
     }),
@@ -50,7 +51,7 @@ export function addUndo(builder: Builder): void {
     fields: (t) => ({
       collection: t.exposeString('collection', { description: 'Its name.' }),
       documentId: t.exposeID('id', { description: 'The `_id`.' }),
-      id: t.exposeID('id', formerId),
+      id: t.exposeString('id', formerId),
       before: t.field({ type: 'JSON', nullable: true, description: 'As it is now.', resolve: ({ before }) => before }),
       after: t.field({ type: 'JSON', nullable: true, description: 'After the undo.', resolve: ({ after }) => after }),
     }),
