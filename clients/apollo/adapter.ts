@@ -111,6 +111,20 @@ export class Adapter {
     apollo.setLink(ApolloLink.from([first, apollo.link]));
   }
 
+  /** For the results of an operation that has not passed the first link, because it began before that was there. */
+  adopt(results: Apollo.Observable<Apollo.ApolloLink.Result>): Apollo.Observable<Apollo.ApolloLink.Result> {
+    this.mounted.schedule();
+    return new Observable((observer) => {
+      const { userChanges } = this.queries;
+      const subscription = results.subscribe({
+        next: (result) => this.queries.passAround(userChanges, () => observer.next(result)),
+        error: (error) => observer.error(error),
+        complete: () => observer.complete(),
+      });
+      return () => subscription.unsubscribe();
+    });
+  }
+
   /** Brings a cached query up to date, unless the server cannot be reached. @returns false after another error */
   refresh(request: ApolloRequest): Promise<boolean> {
     const { query, variables } = request;

@@ -7,7 +7,6 @@ import { type DocumentNode, getOperationAST, print } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { OperationClient, Result, WatchOptions } from '../client/api/types.ts';
-import { isDevelopment } from '../connection/development.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
 import { optionsIn } from '../libraries/context.ts';
 import { headerCheck } from '../libraries/headers.ts';
@@ -28,41 +27,27 @@ interface Call {
   hasArrived: boolean;
 }
 
-/** The clients that `connectApollo` has connected, or whose missing connection has been reported. */
-export const checkedClients = new WeakSet<OperationClient>();
-
-/** The link alone answers each query once, so an app that lacks the connection seems to work. */
-function checkConnection(client: OperationClient): void {
-  if (checkedClients.has(client) || !isDevelopment()) return;
-  checkedClients.add(client);
-  console.warn(
-    'Tideline: queries are not live, and a new user sees the former cache: call connectApollo(client, apollo)',
-  );
-}
-
-/** The last link of an Apollo Client, in the place of its `HttpLink` and `GraphQLWsLink`. */
-export function tidelineLink(client: OperationClient): Apollo.ApolloLink {
+/** Calls the device client. `tidelineLink` adds what an instance without the adapter needs. */
+export function deviceCaller(client: OperationClient) {
   const checkHeaders = headerCheck(client.connection);
-  return new ApolloLink((operation) => {
+  return (operation: Operation): Apollo.Observable<Apollo.ApolloLink.Result> => {
     const { query, variables } = operation;
     const context = operation.getContext();
     const call: Call | undefined = context.tidelineCall;
     const options = { ...call?.options, ...optionsIn(context), headers: context.headers };
     const isWatch = call?.isWatch ?? kindOf(operation) === 'subscription';
     if (call) call.hasArrived = true;
-    checkConnection(client);
     return new Observable<Apollo.ApolloLink.Result>((observer) => {
-      // A link may assign to a result.
       const next = (result: Result) => {
-        const isQueued = result.extensions.id !== undefined;
-        checkHeaders(context.headers, !isWatch && !isQueued);
+        checkHeaders(context.headers, !isWatch);
+        // A link may assign to a result.
         observer.next({ ...result });
       };
       const onEnd = () => observer.complete();
       if (isWatch) return client.watch(query, variables, next, { ...options, onEnd });
       return void client.execute(query, variables, options).then(next).then(onEnd);
     });
-  });
+  };
 }
 
 /** The links of a chain before the link that ends it, which takes no `forward`. Without such an end, the chain. */

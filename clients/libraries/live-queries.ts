@@ -164,6 +164,13 @@ export class LiveQueries<Sent extends Request> {
     return source.watch(document, variables, take, { ...options, onEnd: () => this.#deliver(end) });
   }
 
+  /** For a result that the library gets from the client itself. @param userChanges from when it asked */
+  passAround(userChanges: number, deliver: () => void): void {
+    this.#hasAnswered = true;
+    deliver();
+    if (userChanges !== this.#userChanges) this.#forget();
+  }
+
   /** Calls back once a query shows data, is refused, or is no longer used. */
   whenShown(query: LiveQuery<Sent>, call: () => void): void {
     const result = query.shown[0]?.result;

@@ -152,7 +152,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(app.warnings).toEqual([expect.stringContaining('x-tenant')]);
   });
 
-  it('sends the headers of an operation that has a request of its own, but never another token', async () => {
+  it('sends the headers of a query and of each mutation, but never another token', async () => {
     const app = await open();
     const contextOf = (proof: string) => ({
       headers: { 'X-Proof': proof, Authorization: 'Bearer x', none: undefined },
@@ -172,8 +172,9 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(sent.map((one) => [one.get('x-proof'), one.get('authorization')])).toEqual([
       ['direct', token],
       ['query', token],
+      ['queued', token],
     ]);
-    expect(app.warnings).toEqual([expect.stringContaining('x-proof')]);
+    expect(app.warnings).toEqual([]);
   });
 
   it('leaves the queries of another API to Apollo, and passes on the error of a link', async () => {
@@ -565,38 +566,40 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(frames.at(-1)).toContain('NOT_SYNCED');
   });
 
-  it.each([true, false])(
-    'warns once in development of a link without connectApollo: connected %s',
-    async (isConnected) => {
-      const { device, world } = await open();
-      const { client, page } = device.openTab(everything);
-      const define = { 'process.env.NODE_ENV': '"development"' };
-      const build = { alias: { '@apollo/client': name }, absWorkingDir: join(root, 'test/clients'), define };
-      const loadForDevelopment: typeof load = await bundle(
-        './test/clients/device/libraries/apollo-exports.ts',
-        undefined,
-        build,
-      );
-      const warnings: string[] = [];
-      const library = loadForDevelopment({
-        ...page.globals,
-        console: { ...console, warn: (text: string) => warnings.push(text) },
-      });
-      const link = library.tidelineLink(client);
-      const apollo = new library.ApolloClient({
-        cache: new library.InMemoryCache(),
-        link,
-        devtools: { enabled: false },
-      });
-      if (isConnected) library.connectApollo(client, apollo);
+  describe('with the link alone', () => {
+    async function openUnconnected() {
+      const app = await open();
+      const { ApolloClient, InMemoryCache, tidelineLink } = app.library;
+      const link = tidelineLink(app.client);
+      return { ...app, apollo: new ApolloClient({ cache: new InMemoryCache(), link, devtools: { enabled: false } }) };
+    }
 
-      const answers = Promise.all([apollo.query({ query: top }), apollo.query({ query: firstTwo })]);
+    // Apollo 3 gives a link no way to reach its instance.
+    it.runIf(name === 'apollo-client-3')('refuses each operation, and names the missing line', async () => {
+      const { apollo } = await openUnconnected();
+
+      await expect(apollo.query({ query: top })).rejects.toThrow('call connectApollo(client, apollo)');
+      expect(apollo.cache.extract()).toEqual({});
+    });
+
+    it.runIf(name !== 'apollo-client-3')('V25: keeps its first query live, and shows no former user', async () => {
+      const { apollo, client, library, user, world, addElsewhere, warnings } = await openUnconnected();
+      const observable = apollo.watchQuery({ query: top });
+      observable.subscribe(() => undefined);
       await world.settled();
-      await answers;
+      await addElsewhere(11);
+      expect(textOf(observable.getCurrentResult().data)).toBe('11 10 9');
 
-      expect(warnings).toEqual(isConnected ? [] : [expect.stringContaining('call connectApollo')]);
-    },
-  );
+      user.token = await tokenOf({ sub: 'bob' });
+      expect(apollo.readQuery({ query: top })).toBeNull();
+      await world.settled();
+
+      expect(textOf(observable.getCurrentResult().data)).toBe('');
+      expect(JSON.stringify(apollo.cache.extract())).not.toContain('rank":9');
+      expect(library.connectApollo(client, apollo)).toBe(apollo);
+      expect(warnings).toEqual([]);
+    });
+  });
 
   it('refuses other versions, and a second connection', async () => {
     const { apollo, client, library } = await open({});
