@@ -70,6 +70,8 @@ export type Matched = Readonly<Record<string, readonly string[]>>;
 export interface QueuedOperation extends LocalRequest {
   /** For `DeviceOperation`. */
   readonly seed: string;
+  /** The app's, which the queue would store. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   /** In milliseconds since 1970. */
   readonly writtenAt: number;
   readonly basedOn?: string | undefined;

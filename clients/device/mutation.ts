@@ -25,7 +25,7 @@ import { Reads } from './reads.ts';
 import { holeError, NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
 import { RowNumbers } from './row-numbers.ts';
-import { type NamedValue, namedValuesIn, secretsIn } from './secrets.ts';
+import { isSecretHeader, type NamedValue, namedValuesIn, secretsIn } from './secrets.ts';
 import { EffectNotes } from './shown-effects.ts';
 import type { Effect, Replaced } from './store.ts';
 import { LocalWriter } from './writer.ts';
@@ -38,6 +38,7 @@ const isGuess = ({ work }: Step): boolean => work.kind === 'custom' && work.isGu
 export class MutationRun implements SharedTransaction {
   readonly #plan: Plan;
   readonly #api: Api;
+  readonly #secretHeader: string | undefined;
   readonly #steps: readonly Step[];
   /** The values that the fields within each namespace get as their parent. */
   readonly #parents = new Map<Step | undefined, unknown>([[undefined, undefined]]);
@@ -53,10 +54,11 @@ export class MutationRun implements SharedTransaction {
   constructor(
     ground: Ground,
     plan: Plan,
-    { seed, matched, rows, numbers, writtenAt, files = {} }: QueuedOperation,
+    { seed, matched, rows, numbers, writtenAt, files = {}, headers = {} }: QueuedOperation,
     optimistic: OptimisticFunctions,
   ) {
     this.#plan = plan;
+    this.#secretHeader = Object.keys(headers).find(isSecretHeader);
     this.#api = ground.api;
     this.#steps = stepsOf(ground.api, optimistic, plan.fields);
     this.#numbers = new RowNumbers(ground.api.manifest, numbers);
@@ -81,8 +83,8 @@ export class MutationRun implements SharedTransaction {
     const direct = this.#steps.find(({ work }) => work.kind === 'server');
     if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.field.name}`)) };
     const outcome = this.#outcome();
-    const secret = this.#secretBeyondRows();
-    if (secret) return { kind: 'direct', result: notSynced(needsServer(`a mutation with the secret ${secret.name}`)) };
+    const secret = this.#secretHeader ?? this.#secretBeyondRows()?.name;
+    if (secret) return { kind: 'direct', result: notSynced(needsServer(`a mutation with the secret ${secret}`)) };
     const creates = this.#writer.created.map(keyOf);
     const introduces = this.#writer.introduced.map(keyOf);
     const { rows, edited } = this.#writer.shownRows;

@@ -1,4 +1,4 @@
-/** Finds passwords and other credentials among a mutation's arguments. Only their names mark them. */
+/** Finds passwords and other credentials among a mutation's arguments and headers. Only their names mark them. */
 import { isRecord } from '../../common/is-record.ts';
 
 const anywhere = /(^|_)(password|passwd|passphrase|passcode)(_|\d|s?$)/;
@@ -9,6 +9,9 @@ export function isSecretName(name: string): boolean {
   const words = name.replace(/([a-z\d])([A-Z])/g, '$1_$2').toLowerCase();
   return anywhere.test(words) || atEnd.test(words);
 }
+
+export const isSecretHeader = (name: string): boolean =>
+  /(^|-)(cookie|authorization|(auth|session|id)-token)$/.test(name) || isSecretName(name.replaceAll('-', '_'));
 
 export interface NamedValue {
   readonly name: string;

@@ -4,11 +4,11 @@ import { isContainer } from './data.ts';
 function warningOf(name: string): string {
   if (name === 'authorization') return 'Tideline does not send this token: return it from accessToken of createClient';
   const remedy = 'put its value into the token or a variable, or add it in the option fetch if only a proxy reads it';
-  return `Tideline does not send the header ${name} with a live query or a queued mutation: ${remedy}`;
+  return `Tideline does not send the header ${name} with a live query: ${remedy}`;
 }
 
 /**
- * Live queries share a socket, and queued mutations a batch.
+ * Live queries share a socket.
  * @returns a function that warns once of each header that an app sets in vain
  */
 export function headerCheck({ hasUsers }: Connection): (headers: unknown, hasOwnRequest?: boolean) => void {

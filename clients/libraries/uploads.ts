@@ -45,7 +45,8 @@ export function sourceFor(client: OperationClient, variables: Variables): Source
       const result = needsForm(document, uploads) ? undefined : await client.execute(document, variables, options);
       if (result && !isInvalid(result)) return result;
       try {
-        return await send(client, formOf(requestOf(document, others, options).body, uploads));
+        const { body, headers } = requestOf(document, others, options);
+        return await send(client, formOf(body, uploads), headers);
       } catch (error) {
         return failure(error);
       }
@@ -63,12 +64,12 @@ function formOf(body: object, uploads: readonly Upload[]): FormData {
 }
 
 /** @throws {RequestError} */
-async function send(client: OperationClient, body: FormData): Promise<Result> {
+async function send(client: OperationClient, body: FormData, headers: Record<string, string> = {}): Promise<Result> {
   const user = await client.connection.presentUser();
   if (user === undefined) throw unreached();
   await earlierMutations(client);
   const answer: unknown = await client.connection
-    .fetchAs(user, '', { method: 'POST', body })
+    .fetchAs(user, '', { method: 'POST', body, headers })
     .then((response) => response.json())
     .catch((error: unknown) => {
       throw error instanceof RequestError ? error : unreached();

@@ -56,6 +56,8 @@ export interface WriteRequest<Body extends object = object> {
   /** A member that Tideline's answer has. */
   readonly member: string;
   readonly body: Body;
+  /** Those that the app has given an operation. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly causality?: Causality | undefined;
   /** Whether it does no harm to apply it twice. It then needs no stamp, and never expires. */
   readonly mayRepeat?: boolean;
@@ -142,6 +144,10 @@ export const operationRequest = <Body extends object>(body: Body, causality?: Ca
   body,
   causality,
 });
+
+/** Only writes with the same headers can share a batch. */
+export const haveSameHeaders = (one: OutboxWrite | undefined, other: OutboxWrite): boolean =>
+  JSON.stringify(one?.request?.headers) === JSON.stringify(other.request?.headers);
 
 type WriteKeys = Pick<OutboxWrite, 'key' | 'originalKey' | 'generation'>;
 

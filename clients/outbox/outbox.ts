@@ -17,7 +17,7 @@ import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { forgetNotes, mirrorNotes } from '../migrations/unsent-notes.ts';
 import { encryptions } from '../storage/encryption-port.ts';
-import type { Claim } from './delivery.ts';
+import type { Claim } from './attempts.ts';
 import { mayInherit } from './last-user.ts';
 import { outboxPortOf } from './outbox-port.ts';
 import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';

@@ -8,7 +8,8 @@ import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import type { User } from '../connection/users.ts';
-import { type Claim, Delivery, type DeliveryOptions } from './delivery.ts';
+import type { Claim, DeliveryOptions } from './attempts.ts';
+import { Delivery } from './delivery.ts';
 import { isOperation, type OutboxWrite } from './outbox-write.ts';
 import {
   type Attempt,

@@ -14,7 +14,7 @@ type ErrorPath = readonly (string | number)[];
 interface Given {
   readonly operation: Operation;
   /** By entity, the last data that had it. An entity that has left a result may stay in the cache. */
-  readonly dataByEntity: Map<string, unknown>;
+  readonly dataByEntity: Map<string, object>;
 }
 
 const aliasOf = (responseKey: string): string => `erased_${responseKey}`;
@@ -78,9 +78,9 @@ function withNulls(object: object, path: ErrorPath, errors: ErrorPath[]): object
  * Graphcache reads `data`, and then `error` for its write. Any other read of `error` finds none, or else an exchange of
  * the app would report a failure to the user.
  */
-function erasingResultOf(operation: Operation, given: unknown): OperationResult {
+function erasingResultOf(operation: Operation, given: object): OperationResult {
   const paths: ErrorPath[] = [];
-  const data = withNulls(Object(given), [], paths);
+  const data = withNulls(given, [], paths);
   // The constructor would make an `Error` with a stack for each of many thousand fields.
   const error = Object.assign(new CombinedError({}), { graphQLErrors: paths.map((path) => ({ path })) });
   let unread: CombinedError | undefined;
@@ -105,7 +105,7 @@ export class GraphcacheContents {
 
   /** Call it with all data that Graphcache gets. */
   note(operation: Operation, data: unknown): void {
-    if (!data) return;
+    if (!isContainer(data)) return;
     const given = this.#givenByKey.get(operation.key) ?? { operation, dataByEntity: new Map() };
     this.#givenByKey.set(operation.key, given);
     for (const entity of ['root', ...entitiesBelow(data)]) given.dataByEntity.set(entity, data);

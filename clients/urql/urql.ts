@@ -41,7 +41,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
       const headers = headersOf(operation);
       const source = sourceFor(client, variables);
       const result = await source.execute(document, variables, { ...options, headers });
-      checkHeaders(headers, source === client && result.extensions.id === undefined);
+      checkHeaders(headers, true);
       emit(resultOf(operation, asSuccess(queries.filled(withMissingAsHoles(result)))));
       correct(result);
     }

@@ -56,7 +56,7 @@ export interface OperationOptions {
   readonly fresh?: boolean | undefined;
   /** For a query: offline, it answers from the rows that are there. By default, that of the client. */
   readonly partial?: boolean | undefined;
-  /** Sent if the operation has a request of its own: not with a watch, and not with a queued mutation. */
+  /** Sent with a mutation, also from the queue, and with a query that `execute` asks the server. Not with a watch. */
   readonly headers?: Readonly<Record<string, string | null | undefined>> | undefined;
 }
 

@@ -7,9 +7,11 @@
  * So the outbox is held back, and the creation goes first. It keeps its idempotency key, and therefore counts once when
  * the sites meet. Other operations are left to the link, because a resolver then runs only at one site.
  */
+
 import { ignore } from '../../../common/ignore.ts';
 import { lackIn, RequestError, raise } from '../../connection/request-error.ts';
 import type { Footprint } from '../../device/engine-types.ts';
+import { haveSameHeaders } from '../../outbox/outbox-write.ts';
 import { deferralOf } from '../../outbox/transitions.ts';
 import { inOrder } from '../../outbox/write-queue.ts';
 import { tokenIn } from '../api/results.ts';
@@ -129,18 +131,27 @@ export class Resends {
     // An operation returns to the outbox only with its version, so the first attempt may find no record to mark.
     const ready = () => this.#markResent([write]).then(() => outbox.token);
     await clock.read({ user, signal, waiting: ignore });
-    const options = { user, signal, failed, ready, waiting: ignore, member: 'data' };
+    const options = { user, signal, failed, ready, waiting: ignore, member: 'data', headers: write.request?.headers };
     const { token } = await connection.post('', () => this.#bodyOf(write), options);
     outbox.accepted(write, token);
   }
 
   /** Makes one attempt. The server stops at the first operation that fails, which then goes alone. */
-  async #sendTogether(writes: readonly OperationWrite[], { tried, ended: { signal } }: Stay): Promise<void> {
+  async #sendTogether(due: readonly OperationWrite[], { tried, ended: { signal } }: Stay): Promise<void> {
+    const other = due.findIndex((write) => !haveSameHeaders(due[0], write));
+    const writes = other < 0 ? due : due.slice(0, other);
     if (writes.length < 2) return;
     const { outbox, user } = this.#queue;
     await this.#markResent(writes);
     const bodies = writes.map((write) => this.#bodyOf(write));
-    const options = { user, signal, token: outbox.token, member: '0', failed: raise };
+    const options = {
+      user,
+      signal,
+      token: outbox.token,
+      member: '0',
+      failed: raise,
+      headers: due[0]?.request?.headers,
+    };
     const { data } = await outbox.connection.post<readonly object[]>('', bodies, options);
     for (const [place, write] of writes.entries()) {
       const token = tokenIn(data[place] ?? {});

@@ -88,7 +88,7 @@ export function writeOf(call: Call, draft: Draft, { session, later, formerUser }
   const footprint = needsFootprint ? shown.engine?.footprintOf(operation) : undefined;
   const hasNoEffect = session.mayMove && !footprint && !shown.engine?.hasEffect(operation);
   const write = queue.writeOf(
-    { ...body, extensions: { ...body.extensions, device } },
+    { body: { ...body, extensions: { ...body.extensions, device } }, headers: operation.headers },
     { ...seen.basis, writtenAt: moment.date, moment, awaitedUntil },
     order,
     needsFootprint ? { files, footprint, ...(hasNoEffect && { hasNoEffect }) } : {},

@@ -371,7 +371,8 @@ export class Mutation {
 
   async #repeat(): Promise<MutationEvent> {
     const { queue, signal } = this.#device.session;
-    const result = this.#write && !signal.aborted && (await askServer(this.#host.link, queue.bodyOf(this.#write)));
+    const body = this.#write && !signal.aborted && queue.bodyOf(this.#write);
+    const result = body && (await askServer(this.#host.link, body, this.#call.request.headers));
     return result ? { kind: 'answered', result } : finished;
   }
 

@@ -58,11 +58,12 @@ export class RefusedList {
   #entryOf(write: OutboxWrite): RefusedOperation {
     const { key, collection, errors = [] } = write;
     const { query, operationName, variables, extensions } = operationIn(write);
-    const options = { operationName, documentId: extensions.trusted === true ? undefined : extensions.trusted };
+    const naming = { operationName, documentId: extensions.trusted === true ? undefined : extensions.trusted };
     // The entry stays listed until its retry is stored or committed, so a double click could make it twice.
     let isRetrying = false;
     const retry = async (given: unknown, document: unknown) => {
-      const request = requestOf(document ?? query, given, document === undefined ? options : {}, 'with files');
+      const options = { ...(document === undefined && naming), headers: write.request?.headers };
+      const request = requestOf(document ?? query, given, options, 'with files');
       if (isRetrying || !this.#listedByKey.has(key))
         throw badInput('retry: this entry is retried or dismissed already');
       isRetrying = true;

@@ -11,9 +11,16 @@ import { type RequestError, raise } from '../../connection/request-error.ts';
 import type { Status } from '../../connection/status.ts';
 import type { User } from '../../connection/users.ts';
 import type { Footprint, QueuedOperation, Trial } from '../../device/engine-types.ts';
-import { bodyOf } from '../../outbox/delivery.ts';
 import type { Outbox } from '../../outbox/outbox.ts';
-import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../../outbox/outbox-write.ts';
+import {
+  type Causality,
+  haveSameHeaders,
+  idempotencyKeyOf,
+  type OutboxWrite,
+  operationRequest,
+  type WriteRequest,
+} from '../../outbox/outbox-write.ts';
+import { bodyOf } from '../../outbox/request-body.ts';
 import { claimed, judged, type Verdict } from '../../outbox/transitions.ts';
 import { outdatedClaims } from '../../outbox/write-claims.ts';
 import type { Turn, WriteSource } from '../../outbox/write-source.ts';
@@ -29,6 +36,8 @@ export interface OperationBody extends RequestBody {
       Pick<Trial, 'effects' | 'replaced'>;
   };
 }
+
+export type Operation = Pick<WriteRequest<OperationBody>, 'body' | 'headers'>;
 
 /** The cast is safe, because `OperationQueue.writeOf` makes all writes in the device's store. */
 export const operationIn = ({ request }: OutboxWrite) => request?.body as OperationBody;
@@ -151,7 +160,7 @@ export class OperationQueue implements WriteSource {
   }
 
   /** @param order see `Outbox.now` */
-  writeOf(body: OperationBody, causality: Causality, order: number, use: FileUse): OperationWrite {
+  writeOf({ body, headers = {} }: Operation, causality: Causality, order: number, use: FileUse): OperationWrite {
     return {
       key: newKey(),
       source: this.name,
@@ -161,7 +170,7 @@ export class OperationQueue implements WriteSource {
       claims: {},
       // The outbox keeps the order of writes to one document, so all operations name the same made-up document.
       ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
-      request: operationRequest(body, causality),
+      request: { ...operationRequest(body, causality), ...(Object.keys(headers).length > 0 && { headers }) },
       ...use,
     };
   }
@@ -257,9 +266,10 @@ export class OperationQueue implements WriteSource {
 
   #batchOf(turn: Turn): readonly OutboxWrite[] {
     let room = this.#batchSize.bytesAt(performance.now());
-    return leading(turn.due(this.#batchLength), (write) => {
+    const due = turn.due(this.#batchLength);
+    return leading(due, (write) => {
       room -= bytesOf([write]);
-      return room >= 0 && !this.outbox.isHeld(write) ? write : undefined;
+      return room >= 0 && haveSameHeaders(due[0], write) && !this.outbox.isHeld(write) ? write : undefined;
     });
   }
 
@@ -298,6 +308,7 @@ export class OperationQueue implements WriteSource {
         signal,
         token,
         member: '0',
+        headers: writes[0]?.request?.headers,
         failed: raise,
         isPrompt,
         mostMilliseconds: isPrompt ? longestBatchMilliseconds : undefined,

@@ -11,14 +11,13 @@ import type { DeviceStorage, Entries } from '../../storage/storage.ts';
 import type { ClientRequest } from '../api/requests.ts';
 import { rootFieldsOf } from '../api/syntax.ts';
 import type { Result } from '../api/types.ts';
-import type { OperationBody } from '../queue/operation-queue.ts';
+import type { Operation } from '../queue/operation-queue.ts';
 import type { AppResolvers } from '../rows/app-resolvers.ts';
 import { storedManifest } from '../rows/confirmed-copy.ts';
 import { absenceKey, lastUserKey, partOf } from '../storage/user-storage.ts';
 
-export interface FailedMutation {
+export interface FailedMutation extends Operation {
   readonly key: string;
-  readonly body: OperationBody;
   readonly writtenAt: number;
   readonly errors: readonly GraphQLAnswerError[];
 }
@@ -79,10 +78,11 @@ export class Absence {
     if (engine.attempt({ ...request, seed, writtenAt }).kind === 'direct') return;
     if (!result.errors && !engine.lenientKeysOf(request).some((key) => listsNothing(result.data?.[key]))) return;
     const errors = result.errors ?? finalErrors('UNAUTHENTICATED', foundNothing);
+    const { headers } = request;
     const body = { ...request.body, extensions: { ...request.body.extensions, device: { seed } } };
     await this.#change((absence) => {
       if (absence.user !== user || absence.failed.length >= syncLimits.tokenlessFailures) return absence;
-      return { ...absence, failed: [...absence.failed, { key: newKey(), body, writtenAt, errors }] };
+      return { ...absence, failed: [...absence.failed, { key: newKey(), body, headers, writtenAt, errors }] };
     });
   }
 

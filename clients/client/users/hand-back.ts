@@ -124,6 +124,7 @@ export class HandBack {
     const failed = Array.from(this.#refused, ([key, write]) => ({
       key,
       body: operationIn(write),
+      headers: write.request?.headers,
       writtenAt: write.made.last,
       errors: write.errors ?? [],
     }));
@@ -139,10 +140,10 @@ export class HandBack {
     if (failed.length === 0) return;
     const { queue } = this.#session;
     const writes: OperationWrite[] = [];
-    for (const { key, body, writtenAt, errors } of failed) {
+    for (const { key, body, headers, writtenAt, errors } of failed) {
       const ids = [...attachmentIdsIn(JSON.stringify(body))];
       const files = ids.length === 0 ? {} : await (await this.#visitorFiles()).copy(ids, errors);
-      const write = queue.writeOf(body, { basedOn: nothingSeen, writtenAt }, writtenAt, { files });
+      const write = queue.writeOf({ body, headers }, { basedOn: nothingSeen, writtenAt }, writtenAt, { files });
       writes.push({ ...write, key, errors, state: 'refused' });
     }
     let isStored = false;

@@ -66,7 +66,7 @@ it.each<[string, Mutation, keyof typeof stories]>([
   ],
   [
     'wrong user',
-    ['delivery.ts', 'owner ?? undefined', 'undefined'],
+    ['attempts.ts', 'owner ?? undefined', 'undefined'],
     'a row overtakes the row that it needs, and the user changes',
   ],
 ])('reports "%s" for a deliberate fault', async (kind, mutation, story) => {

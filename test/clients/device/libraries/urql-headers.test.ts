@@ -6,7 +6,7 @@ import { tidelineExchange } from '../../../../clients/urql/urql.ts';
 import { openServer } from '../../../servers/tideline.ts';
 import { addMember, closedSite } from '../../adapters/members.ts';
 
-it("sends the headers of urql's mutation that only the server runs, and warns of those of a queued mutation", async () => {
+it("sends the headers of urql's mutations, queued or not", async () => {
   await using server = await openServer(closedSite);
   const { token } = await addMember(server, 'ann');
   const proofs: unknown[] = [];
@@ -34,6 +34,6 @@ it("sends the headers of urql's mutation that only the server runs, and warns of
   await client.synced();
   await client.close();
 
-  expect(proofs.filter(Boolean)).toEqual(['direct']);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('x-proof')]]);
+  expect(proofs.filter(Boolean)).toEqual(['direct', 'queued']);
+  expect(warn.mock.calls).toEqual([]);
 });
