@@ -1,5 +1,4 @@
 /** V7. Deletes the data of users whose sessions have ended, but for their unsent mutations. */
-import { ignore } from '../../../common/ignore.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { endedSessionsOf } from '../../connection/ended-sessions.ts';
 import { Lock } from '../../connection/lock.ts';
