@@ -3,7 +3,7 @@ import { type GraphQLResolveInfo, type GraphQLSchema, getVariableValues, isInput
 import { LRUCache } from 'lru-cache';
 import { textOf } from '../access/text.ts';
 import { BadUserInputError } from '../common/errors.ts';
-import { loadLimits } from '../common/limits/devices.ts';
+import { loadLimits } from '../common/limits/loads.ts';
 import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import type { Json } from '../replica/values/json.ts';

@@ -41,9 +41,6 @@ export const socketLimits = {
   connectionUnsentBytes: 64 * kibibyte,
   /** Frames up to this size are copied for each reader; larger ones are shared, at the price of a second write. */
   copiedFrameBytes: 4 * kibibyte,
-  /** A longer message goes in pieces, if its client asks for that. A piece takes two seconds at 32 kbit/s. */
-  wholeMessageCharacters: 16 * kibibyte,
-  pieceCharacters: 8 * kibibyte,
   /** How long a client may read nothing, besides the time that a slow line needs for the bytes already sent. */
   unreadMilliseconds: 10_000,
   slowestBytesPerSecond: 16 * kibibyte,

@@ -5,7 +5,7 @@
  */
 import type { LiveCopy } from '../../access/live/live-copy.ts';
 import type { Outlook } from '../../access/returns/outlook.ts';
-import { loadLimits } from '../../common/limits/devices.ts';
+import { loadLimits } from '../../common/limits/loads.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { FirstPages } from '../../replica/changes-page.ts';

@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache';
 import type { Outlook } from '../../access/returns/outlook.ts';
 import { shortHash } from '../../access/text.ts';
-import { loadLimits } from '../../common/limits/devices.ts';
+import { loadLimits } from '../../common/limits/loads.ts';
 import type { SharedSteps } from '../../replica/environment/turns.ts';
 import type { PlacedRow, Run } from './row-runs.ts';
 

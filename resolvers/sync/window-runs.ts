@@ -1,6 +1,6 @@
 /** Each device reads its own windows. Those that find the same versions of documents share the encoded rows. */
 import { LRUCache } from 'lru-cache';
-import { loadLimits } from '../../common/limits/devices.ts';
+import { loadLimits } from '../../common/limits/loads.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { sizeOfDocument } from '../../replica/crdt/memory.ts';

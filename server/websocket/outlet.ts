@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { WebSocket } from 'ws';
+import { pieceLimits } from '../../common/limits/pieces.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import { isLongMessage, piecesOf } from '../../common/message-pieces.ts';
 import type { Turns } from '../../replica/environment/turns.ts';
@@ -113,7 +114,7 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   get isReadingPieces(): boolean {
-    return this.sendsPieces && this.takenBytes - this.#confirmedBytes > socketLimits.pieceCharacters;
+    return this.sendsPieces && this.takenBytes - this.#confirmedBytes > pieceLimits.pieceCharacters;
   }
 
   get receivedBytes(): number {

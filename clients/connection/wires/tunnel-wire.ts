@@ -4,7 +4,7 @@
  * streams.
  */
 import { CloseCode, type Message, MessageType } from 'graphql-ws/client';
-import { socketLimits } from '../../../common/limits/sockets.ts';
+import { pieceLimits } from '../../../common/limits/pieces.ts';
 import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import { beginningOf } from '../../../common/message-pieces.ts';
 import { brokenOff, type Closure, type TunnelRead, type TunnelRequest } from '../../../common/tunnel-format.ts';
@@ -41,7 +41,7 @@ export class TunnelWire extends Wire {
   #isWriting = false;
   #received = 0;
   #receivedCharacters = 0;
-  #readCharacters: number = socketLimits.pieceCharacters;
+  #readCharacters: number = pieceLimits.pieceCharacters;
   #streams = false;
   #askedAt = 0;
   #stall: ReturnType<typeof setTimeout> | undefined;
@@ -108,7 +108,7 @@ export class TunnelWire extends Wire {
   async #read(waitMilliseconds: number, attempt: number): Promise<void> {
     if (attempt > 0) {
       this.#streams = false;
-      this.#readCharacters = socketLimits.pieceCharacters;
+      this.#readCharacters = pieceLimits.pieceCharacters;
     }
     const begun = performance.now();
     const fullAt = this.#receivedCharacters + this.#readCharacters;

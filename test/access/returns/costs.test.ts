@@ -2,8 +2,9 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { GuardedReplica } from '../../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../../access/rules.ts';
-import { loadLimits, syncLimits } from '../../../common/limits/devices.ts';
+import { syncLimits } from '../../../common/limits/devices.ts';
 import { liveLimits } from '../../../common/limits/live-queries.ts';
+import { loadLimits } from '../../../common/limits/loads.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { PrefixDocuments } from '../../../replica/state/prefix/prefix-documents.ts';
 import { type Api, openApi } from '../../schema/api.ts';
