@@ -160,8 +160,9 @@ export class Attempts {
   }
 
   /**
-   * A write gets its idempotency stamp (W18) only once it can arrive, so a write that waits offline never expires. A
-   * retry sends no probe first: behind a round robin with a dead replica, the probe would take the living one each time.
+   * A write gets its idempotency stamp (W18) only once it can arrive, so a write that waits offline never expires.
+   * A retry sends no probe first: behind a round robin with a dead replica, the probe would take the living one each
+   * time.
    */
   async #stamp(): Promise<string | undefined> {
     const isRetry = isOperation(this.#request) && this.#last !== undefined;

@@ -575,30 +575,31 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     }
 
     // Apollo 3 gives a link no way to reach its instance.
-    it.runIf(name === 'apollo-client-3')('refuses each operation, and names the missing line', async () => {
-      const { apollo } = await openUnconnected();
+    if (name === 'apollo-client-3')
+      it('refuses each operation, and names the missing line', async () => {
+        const { apollo } = await openUnconnected();
 
-      await expect(apollo.query({ query: top })).rejects.toThrow('call connectApollo(client, apollo)');
-      expect(apollo.cache.extract()).toEqual({});
-    });
+        await expect(apollo.query({ query: top })).rejects.toThrow('call connectApollo(client, apollo)');
+        expect(apollo.cache.extract()).toEqual({});
+      });
+    else
+      it('V25: keeps its first query live, and shows no former user', async () => {
+        const { apollo, client, library, user, world, addElsewhere, warnings } = await openUnconnected();
+        const observable = apollo.watchQuery({ query: top });
+        observable.subscribe(() => undefined);
+        await world.settled();
+        await addElsewhere(11);
+        expect(textOf(observable.getCurrentResult().data)).toBe('11 10 9');
 
-    it.runIf(name !== 'apollo-client-3')('V25: keeps its first query live, and shows no former user', async () => {
-      const { apollo, client, library, user, world, addElsewhere, warnings } = await openUnconnected();
-      const observable = apollo.watchQuery({ query: top });
-      observable.subscribe(() => undefined);
-      await world.settled();
-      await addElsewhere(11);
-      expect(textOf(observable.getCurrentResult().data)).toBe('11 10 9');
+        user.token = await tokenOf({ sub: 'bob' });
+        expect(apollo.readQuery({ query: top })).toBeNull();
+        await world.settled();
 
-      user.token = await tokenOf({ sub: 'bob' });
-      expect(apollo.readQuery({ query: top })).toBeNull();
-      await world.settled();
-
-      expect(textOf(observable.getCurrentResult().data)).toBe('');
-      expect(JSON.stringify(apollo.cache.extract())).not.toContain('rank":9');
-      expect(library.connectApollo(client, apollo)).toBe(apollo);
-      expect(warnings).toEqual([]);
-    });
+        expect(textOf(observable.getCurrentResult().data)).toBe('');
+        expect(JSON.stringify(apollo.cache.extract())).not.toContain('rank":9');
+        expect(library.connectApollo(client, apollo)).toBe(apollo);
+        expect(warnings).toEqual([]);
+      });
   });
 
   it('refuses other versions, and a second connection', async () => {
