@@ -18,12 +18,15 @@ function unlessEmpty({ sub, ...claims }: Claims = {}): Claims | undefined {
   return Object.keys(claims).length > 0 ? claims : undefined;
 }
 
+/** The manifest of the present user's device. A Yjs text on the same connection has none of its own. */
+export const toldByConnection = /* @__PURE__ */ new WeakMap<Connection, () => Told | undefined>();
+
 /**
  * For a write whose user has just been looked at.
  * @param told what the server has told the device, which counts for a cookie
  */
-export function presentClaims({ bulkParts: { users } }: Connection, told?: Told): Claims | undefined {
-  return unlessEmpty(userClaimsIn(users.latest?.accessToken) ?? (told && toldClaims(told)));
+export function presentClaims(connection: Connection, told = toldByConnection.get(connection)?.()): Claims | undefined {
+  return unlessEmpty(userClaimsIn(connection.bulkParts.users.latest?.accessToken) ?? (told && toldClaims(told)));
 }
 
 /** For a write that cannot wait for a look. */

@@ -9,6 +9,7 @@ import type { User } from '../../connection/users.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { Outbox } from '../../outbox/outbox.ts';
 import { isSkipped } from '../../outbox/transitions.ts';
+import { toldByConnection } from '../../outbox/write-claims.ts';
 import { type WriteChanges, WriteStore } from '../../outbox/write-store.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import type { SyncReader } from '../../sync/sync-reader.ts';
@@ -213,6 +214,8 @@ export class Session {
     this.status.set({ loading: { loaded: 0 } });
     await Promise.all([store.inTurn(() => store.load()), this.autoSync?.open()]);
     if (signal.aborted) return;
+    const isPresent = () => connection.bulkParts.users.latest?.user === this.user;
+    toldByConnection.set(connection, () => (isPresent() ? store.copy.manifest?.manifest : undefined));
     outbox.add(queue.store, signal);
     outbox.attach(queue, signal);
     outbox.serve(this.user);
