@@ -9,6 +9,23 @@ import type { App } from './users-page.ts';
 
 declare const app: App;
 
+/** All values in the page's IndexedDB. It runs in the page. */
+async function storedText(): Promise<string> {
+  const resultOf = <Result>(request: IDBRequest<Result>) =>
+    new Promise<Result>((resolve, reject) => {
+      request.onsuccess = () => resolve(request.result);
+      request.onerror = () => reject(request.error);
+    });
+  const values: unknown[] = [];
+  for (const { name = '' } of await indexedDB.databases()) {
+    const database = await resultOf(indexedDB.open(name));
+    for (const store of database.objectStoreNames)
+      values.push(await resultOf(database.transaction(store).objectStore(store).getAll()));
+    database.close();
+  }
+  return JSON.stringify(values);
+}
+
 it('keeps offline writes through an expired token, another user and a reload, and refuses bad ones alone', async () => {
   await using served = await servePage('test/clients/adapters/users-page.ts');
   await using server = await openServer({ ...closedSite, CORS_ORIGINS: served.url });
@@ -25,10 +42,12 @@ it('keeps offline writes through an expired token, another user and a reload, an
     expect
       .poll(() => page.evaluate(() => dispatchEvent(new Event('online')) && app.reports()))
       .toEqual(expect.arrayContaining([`TanStack DB ${code}`, `RxDB ${code}`]));
+  const hasRowOfAnn = async () => (await page.evaluate(storedText)).includes(`_id":"${ann.name}"`);
 
   await setToken(ann.token);
   await open(ann);
   await shows([ann.name], [ann.name]);
+  await expect.poll(hasRowOfAnn).toBe(true);
   proxy.cut();
   await setToken(ann.expired);
   await page.evaluate(async () => {
@@ -48,12 +67,13 @@ it('keeps offline writes through an expired token, another user and a reload, an
   await reports('BAD_USER_INPUT');
   const ofBob = ['RxDB by bob', 'TanStack DB by bob', bob.name];
   await shows(ofBob, ofBob);
+  await expect.poll(hasRowOfAnn).toBe(false);
 
   proxy.cut();
   await page.reload();
   await setToken(ann.token);
   await open(ann);
-  await shows(['TanStack DB NO_STOCK', 'TanStack DB large', ann.name], ['RxDB NO_STOCK', 'RxDB large', ann.name]);
+  await shows(['TanStack DB NO_STOCK', 'TanStack DB large'], ['RxDB NO_STOCK', 'RxDB large']);
   proxy.heal();
   await reports('NO_STOCK');
   const ofAnn = ['RxDB large', 'TanStack DB large', ann.name];
