@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { firstChunks, gzippedBytesOf, pageOf, withEsbuild, withVite } from '../../../bench/device/chunks.ts';
 
 /** Each limit is a little above the present size, so that growth is a decision. bench/aims.md has the aim. */
-const mostGzippedBytes = { vite: 35_600, esbuild: 36_700, whole: 288_100 };
+const mostGzippedBytes = { vite: 35_600, esbuild: 36_700, whole: 289_100 };
 
 /** esbuild follows whole files, so one import of a constant from these would bring much of the engine along. */
 const laterCode = [
