@@ -30,7 +30,7 @@ it('warns for an issuer that it does not know', async () => {
   expect(await checkWith(of('https://sign-in.example'))).toEqual({ code: 0, namesSetting: true });
 });
 
-it.each([
+it.each<Record<string, string>>([
   { ...of('https://shop.eu.auth0.com/'), JWT_AUDIENCE: 'shop' },
   { ...of('https://clerk.example'), JWT_REQUIRED_CLAIMS: '{"azp":"https://shop.example"}' },
   { JWT_SECRET: adminSecret.toUpperCase() },

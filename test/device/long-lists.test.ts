@@ -57,7 +57,7 @@ describe.each(['server', 'device'] as const)('at the %s', (place) => {
     const add = 'mutation { createLine(line: { invoice: "one" }) { __typename } }';
     await asker.execute('mutation { createInvoice(invoice: { _id: "one" }) { __typename } }');
     for (let count = 0; count < 3; count++) await asker.execute(add);
-    expect((await asker.execute('{ lines { nodes { _id } } }')).data.lines.nodes).toHaveLength(3);
+    expect((await asker.execute('{ lines { nodes { _id } } }')).data).toHaveProperty('lines.nodes.length', 3);
 
     await asker.execute(add);
 

@@ -99,7 +99,7 @@ describe('with the usual umask', () => {
     await mkdir(at('app'));
 
     const storage = fileStorage(at('app'));
-    await storage.listKeys?.().finally(() => storage.close());
+    await storage.listKeys?.().finally(() => storage.close?.());
 
     expect(await readdir(at('app'))).toContain('gate.mdb');
     expect(await openPathsIn(root)).toEqual(['app']);

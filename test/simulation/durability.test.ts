@@ -27,7 +27,7 @@ async function site(seed: number) {
   return { ...simulated, restartOnly };
 }
 
-const diskOf = ({ machine }: SimulatedReplica) => there(machine.disk);
+const diskOf = ({ machine }: SimulatedReplica) => there(machine.disk, 'disk');
 
 async function sendOnce({ replica }: SimulatedReplica) {
   const begun = await replica.beginOnce(key);
@@ -125,7 +125,7 @@ it('P34: flushes concurrent writes in groups', async () => {
   const before = diskOf(a).contents.kept.runs.length;
 
   const answers = Array.from({ length: 50 }, async (_, index) => {
-    await there(a.machine.running).process.sleep(index);
+    await there(a.machine.running, 'process').process.sleep(index);
     await a.send(upserting('cars', { _id: `${index}` }));
   });
   await world.until(Promise.all(answers));

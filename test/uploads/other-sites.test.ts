@@ -2,7 +2,7 @@
 import { cp } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
-import type { BlobStore } from '../../uploads/blobs/blob-store.ts';
+import type { BlobInfo, BlobStore } from '../../uploads/blobs/blob-store.ts';
 import { openOutsideBlobs } from '../../uploads/blobs/outside.ts';
 import { Collector } from '../../uploads/collector.ts';
 import { timers as realTimers } from '../replica/replicas.ts';
@@ -19,12 +19,16 @@ async function openSharedStore() {
   const { store: volume } = await openVolume();
   let ahead = 0;
   const aheadByKey = new Map<string, number>();
-  const dated = (key, info) => info && { ...info, writtenAt: info.writtenAt + (aheadByKey.get(key) ?? 0) };
+  const dated = (key: string, { size, writtenAt }: BlobInfo) => ({
+    key,
+    size,
+    writtenAt: writtenAt + (aheadByKey.get(key) ?? 0),
+  });
   const store: BlobStore = {
     ...volume,
     put: (key, path) => volume.put(key, path).then(() => void aheadByKey.set(key, ahead)),
     create: (key, bytes) => volume.create(key, bytes).finally(() => aheadByKey.set(key, ahead)),
-    stat: async (key) => dated(key, await volume.stat(key)),
+    stat: (key) => volume.stat(key).then((info) => info && dated(key, info)),
     async *list(prefix, limit) {
       for await (const found of volume.list(prefix, limit)) yield dated(found.key, found);
     },
@@ -37,7 +41,7 @@ async function openSharedStore() {
 
 async function openSite({ store, timers }: Awaited<ReturnType<typeof openSharedStore>>, dataFolder?: string) {
   const warnings: string[] = [];
-  const logger = { ...silentLogger, warn: (_, text) => void warnings.push(text) };
+  const logger = { ...silentLogger, warn: (_: object, text: string) => void warnings.push(text) };
   const options = { blobStore: store, folder: await newFolder(), redirects: false, logger };
   const blobs = await openOutsideBlobs({ ...options, nowMilliseconds: timers.now() });
   const server = await openServer({ DATA_DIR: dataFolder ?? (await newFolder()) }, { timers, blobs });

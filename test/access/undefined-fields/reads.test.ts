@@ -1,5 +1,6 @@
 /** Stored values for which a defined collection has no definition. */
 import { expect, it } from 'vitest';
+import type { Sources } from '../../../definitions/document-types.ts';
 import * as t from '../../../definitions/language.ts';
 import { admin, endpoint, openReceiver, openSite, user } from '../../server/sinks/site.ts';
 import { clientOf } from '../../servers/tideline.ts';
@@ -100,7 +101,8 @@ it('A40: a live query and a device hear nothing of a write to them', async () =>
 });
 
 it('A40: a document that a resolver has read as the admin shows a user none', async () => {
-  const boss = (_parent: unknown, _: unknown, context: t.ServerContext) => context.asAdmin().reader().get('staff', 'a');
+  const boss = (_parent: unknown, _: unknown, context: t.ServerContext<Sources>) =>
+    context.asAdmin().reader().get('staff', 'a');
   const site = await siteWithAda(
     staffWith({ typeDefs: 'extend type Query { boss: Employee }', serverResolvers: { Query: { boss } } }),
   );

@@ -2,7 +2,7 @@
 import * as t from '../../../definitions/language.ts';
 import { admin, openSite, type Site } from '../../server/sinks/site.ts';
 
-type Headers = typeof admin;
+type Headers = Partial<typeof admin>;
 
 const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn, remove: t.signedIn, history: t.signedIn };
 const phone = t.map({ number: t.string() });

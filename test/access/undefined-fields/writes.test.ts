@@ -1,5 +1,6 @@
 /** Users' writes to and around the stored values for which a defined collection has no definition. */
 import { expect, it } from 'vitest';
+import type { Sources } from '../../../definitions/document-types.ts';
 import * as t from '../../../definitions/language.ts';
 import { admin, type Site, user } from '../../server/sinks/site.ts';
 import { clientOf } from '../../servers/tideline.ts';
@@ -42,7 +43,7 @@ it('A40: a user cannot create a document with one, and a visitor learns no name 
 it("A40: a resolver's tools write one only as the admin", async () => {
   const save =
     (asAdmin: boolean) =>
-    (_: unknown, { input }: { input: object }, context: t.ServerContext) =>
+    (_: unknown, { input }: { input: object }, context: t.ServerContext<Sources>) =>
       (asAdmin ? context.asAdmin() : context).transaction(({ upsert }) => upsert('staff', input)._id);
   const site = await siteWithAda(
     staffWith({

@@ -38,7 +38,7 @@ it('asks Redis at each connection, and takes hidden settings for a Redis that ma
   await expect.poll(() => log.durability).toEqual({ kind: 'durable' });
 
   await redis.client.acl('SETUSER', 'default', '-config');
-  await redis.client.client('KILL', 'TYPE', 'normal');
+  await redis.client.call('CLIENT', 'KILL', 'TYPE', 'normal');
 
   await expect.poll(() => log.durability).toEqual({ kind: 'volatile', cause: 'Redis does not show its settings' });
 });
@@ -78,7 +78,7 @@ it('refuses the writes of a running replica without a disk once its Redis may lo
   await server.run(write);
 
   await redis.configure('appendfsync', 'everysec');
-  await redis.client.client('KILL', 'TYPE', 'normal');
+  await redis.client.call('CLIENT', 'KILL', 'TYPE', 'normal');
 
   await expect
     .poll(async () => (await server.ask(write)).errors)

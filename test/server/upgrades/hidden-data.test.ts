@@ -36,9 +36,9 @@ async function siteWith(app: App | undefined, ...all: readonly object[]) {
   return site;
 }
 
-async function invoicesAt(site: Environment, app: App, selection = '_id') {
+async function invoicesAt(site: Environment, app: App, selection = '_id'): Promise<Record<string, unknown>[]> {
   await using server = await openServer(await settingsOf(site, app));
-  const { invoices } = await asAdmin(server, `{ invoices { nodes { ${selection} } } }`);
+  const { invoices } = Object(await asAdmin(server, `{ invoices { nodes { ${selection} } } }`));
   return invoices.nodes;
 }
 
@@ -49,7 +49,7 @@ async function refusalAt(site: Environment, app: App): Promise<string> {
   expect((await server.ask('{ invoices { totalCount } }')).errors).toMatchObject([
     { extensions: { code: 'STORE_UNAVAILABLE' } },
   ]);
-  return error.message;
+  return Object(error).message;
 }
 
 const total = 'total: t.int()';
@@ -141,7 +141,7 @@ describe('definitions that would show null for stored values', () => {
 });
 
 describe('a start follows', () => {
-  it.for([
+  it.for<[string, string, unknown[]]>([
     [`${total}, payer: t.string({ required: true, default: 'we' })`, 'payer', ['we', 'we']],
     ["sum: t.int({ required: true, was: 'total' })", 'sum', [1, 2]],
     ['total: t.float({ required: true })', 'total', [1, 2]],

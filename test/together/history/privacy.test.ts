@@ -402,7 +402,8 @@ describe('a feed that users pull', () => {
   });
 
   it('is filtered by the values that it withholds', async () => {
-    const filter = ({ before, after }: Partial<Change>) => before?.text === 'key' || after?.text === 'wanted';
+    const filter = ({ before, after }: { before?: unknown; after: unknown }) =>
+      Object(before).text === 'key' || Object(after).text === 'wanted';
     const site = await openClinic({ sinks: { all: feed({ collections, before: true, read: signedIn, filter }) } });
     for (const text of ['key', 'other', 'wanted', 'last']) await write(site, put('tips/t', `text: "${text}"`));
 

@@ -1,6 +1,7 @@
 /** What a device keeps of the values for which a deploy takes the definition away, or brings it. */
 import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
+import type { Sources } from '../../../../definitions/document-types.ts';
 import * as t from '../../../../definitions/language.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { World } from '../../../world/world.ts';
@@ -10,7 +11,7 @@ import { settings } from './releases.ts';
 const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn };
 const resolvers = {
   Mutation: {
-    save: (_: unknown, { input }: { readonly input: object }, tools: t.MutationTools) =>
+    save: (_: unknown, { input }: { readonly input: object }, tools: t.MutationTools<Sources>) =>
       tools.upsert('people', input)._id,
   },
 };

@@ -1,6 +1,6 @@
 /** D12. A device's write to a document that lacks a required field, which no device shows. */
 import { expect, it, vi } from 'vitest';
-import { collection, defineCollections, signedIn, string } from '../../../../definitions/language.ts';
+import { collection, defineCollections, type Resolvers, signedIn, string } from '../../../../definitions/language.ts';
 import { createTestSite } from '../../../../testing/testing.ts';
 import { refusalsOf, write } from './clinic.ts';
 
@@ -12,23 +12,18 @@ vi.mock(import('../../../../server/upgrades/losses/losses.ts'), async (original)
 
 const access = { read: signedIn, create: signedIn, update: signedIn };
 
-interface Tools {
-  get(collection: 'tasks', id: string): unknown;
-  update(collection: 'tasks', id: string, changes: { set: { note: string } }): unknown;
-}
-
 const resolvers = {
   Mutation: {
-    annotate: (_: unknown, __: unknown, { get, update }: Tools) =>
-      get('tasks', 'a') && update('tasks', 'a', { set: { note: 'mine' } }),
+    annotate: (_, __, { get, update }) => get('tasks', 'a') && update('tasks', 'a', { set: { note: 'mine' } }),
   },
-};
+} satisfies Resolvers<ReturnType<typeof modelWith>>;
+
+const modelWith = (title: ReturnType<typeof string>) => ({
+  tasks: collection('Task', { title, note: string(), tag: string() }, { access }),
+});
 
 const tasksWith = (title: ReturnType<typeof string>) =>
-  defineCollections(
-    { tasks: collection('Task', { title, note: string(), tag: string() }, { access }) },
-    { typeDefs: 'extend type Mutation { annotate: Task }', resolvers },
-  );
+  defineCollections(modelWith(title), { typeDefs: 'extend type Mutation { annotate: Task }', resolvers });
 
 async function open() {
   const site = await createTestSite({ collections: tasksWith(string()) });

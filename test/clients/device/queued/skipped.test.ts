@@ -112,7 +112,7 @@ async function open(job: 'shown' | 'lacking', given?: WorldServer) {
     await client.synced();
     return client.status.get().refused.map(({ variables, error, result }) => ({ variables, code: error.code, result }));
   }
-  const logCount = async () => (await server.ask('{ logs { totalCount } }')).data.logs.totalCount;
+  const logCount = async () => Object((await server.ask('{ logs { totalCount } }')).data).logs.totalCount;
   return { server, device, tab, openTab, write, send, queue, listed, logCount };
 }
 

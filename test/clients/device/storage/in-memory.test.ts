@@ -30,7 +30,7 @@ async function open(options: Partial<ClientOptions> = { storage: undefined }) {
     expect((await tab.client.execute(create, { text }, { waitFor })).errors).toBeUndefined();
   }
   async function stored(selection = 'totalCount') {
-    return (await server.ask(`{ notes { ${selection} } }`, {}, bearer(adminSecret))).data.notes;
+    return Object((await server.ask(`{ notes { ${selection} } }`, {}, bearer(adminSecret))).data).notes;
   }
   return { device, tab, client: tab.client, add, stored };
 }

@@ -30,7 +30,7 @@ it.each([
   const device = await world.openDevice({ name: org, server });
   device.cookie = sessions.signIn('ada', { org: 'acme' });
   const { fetch, WebSocket: webSocketImpl } = device.openTab({ autoSync: false }).page.globals;
-  const client = createClient({ url: device.urls[0], fetch, webSocketImpl, sync: [{ collection: 'textUpdates' }] });
+  const client = createClient({ url: device.urls, fetch, webSocketImpl, sync: [{ collection: 'textUpdates' }] });
   await client.synced();
   const { connection } = client;
   const provider = new TidelineProvider(new Y.Doc(), { connection, collection: 'textUpdates', text: 'a' });
@@ -44,7 +44,7 @@ it.each([
   await pass(30_000);
 
   const { data } = await server.ask('{ textUpdates { nodes { org } } }', {}, bearer(adminSecret));
-  expect(data.textUpdates.nodes).toEqual(stored);
+  expect(data).toEqual({ textUpdates: { nodes: stored } });
   expect(provider.status.get().refused.map(({ error }) => error.code)).toEqual(refusals);
   await provider.destroy();
   await client.close();
