@@ -40,6 +40,9 @@ it('Commands, flags, scripts, exports, settings, errors, routes and metrics are 
   expect(offered.filter((line) => isKept(line) && !present.includes(line))).toEqual([]);
 });
 
+/** Relay overwrote documents by these ids. Their values are the same, so only generated types change. */
+const retypedId = /\b(?:UndoSkip|UndoSample|LiveMove)\.id changed type from ID! to String!/;
+
 it('The schema for the same definitions has no breaking change', async () => {
   await using folder = await temporaryFolder();
   for (const [index, { definitions, sdl }] of readSchemas().entries()) {
@@ -48,7 +51,9 @@ it('The schema for the same definitions has no breaking change', async () => {
 
     const changes = findSchemaChanges(schemaFromText(sdl), buildSchema(await loadDefinitions(file)));
 
-    expect(changes.filter(({ type }) => type in BreakingChangeType)).toEqual([]);
+    expect(
+      changes.filter(({ type, description }) => type in BreakingChangeType && !retypedId.test(description)),
+    ).toEqual([]);
   }
 });
 
