@@ -8,11 +8,20 @@ import {
   isObjectType,
 } from 'graphql';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
-import { type Grantee, noRules, type Rule } from '../definitions/rules.ts';
+import { noRules, type Rule } from '../definitions/rules.ts';
 import { narrowForUsers } from './app-schema.ts';
 import { isCustomField } from './extension.ts';
-import { admitsMore, type Guard, guardInWords, guardsOfField, guardsOfType, likelyRuleOf } from './guards.ts';
-import { listedCollections } from './listed-collections.ts';
+import {
+  admitsMore,
+  type Guard,
+  guardInWords,
+  guardsOfField,
+  guardsOfType,
+  likelyRuleOf,
+  rolesNamedBy,
+  ruleOfRoles,
+} from './guards.ts';
+import { listedCollections, type SchemaScope } from './listed-collections.ts';
 import { type ResolverWords, resolverWordsIn } from './resolver-texts.ts';
 
 type Field = GraphQLField<unknown, unknown>;
@@ -28,9 +37,10 @@ export function exposedCollections(
   const resolvers = resolverWordsIn(schema);
   return collections.flatMap((definition) => {
     const type = schema.getType(definition.type);
+    const guards = isObjectType(type) ? [...guardsOfType(type), ...ways.returning(type)] : [];
     const problem =
       (isObjectType(type) ? guardProblem(definition, type, ways) : unshownProblem(definition, resolvers)) ??
-      unlistedProblem(definition, schema, definitions);
+      unlistedProblem(definition, guards, { schema, definitions });
     return problem ? `collection ${JSON.stringify(definition.name)}: ${problem}` : [];
   });
 }
@@ -48,15 +58,20 @@ function unshownProblem(definition: CollectionDefinition, resolvers: readonly Re
   return `your schema lacks ${definition.type}, and only server resolvers such as ${user.name} use it, but users' devices can sync all its documents: add api: false to its options. If devices need it, write read: ${wide.grantee.to}(true)`;
 }
 
-/** A ported resolver often decides who gets which documents, but a device may sync all that the rule allows. */
-function unlistedProblem(definition: CollectionDefinition, schema: GraphQLSchema, definitions: Definitions) {
-  if (definitions.api.generated) return undefined;
-  const isListed = (users: Grantee) => listedCollections({ schema, definitions }, users).has(definition.name);
-  const to = blanketRules(definition).find(({ grantee }) => grantee.to !== 'roles' && !isListed(grantee))?.grantee.to;
-  return (
-    to &&
-    `devices can sync all its documents, whatever your resolvers pick. If these show only some, such as the caller's own or the published ones, put their filter into the rule: read: ${to}({ … }). If these users may read all, write read: ${to}(true)`
-  );
+/**
+ * A ported resolver often decides who gets which documents, but a device may sync all that the rule allows. A role is
+ * trusted with them all, unless a directive names it: it may then be that of ordinary users.
+ */
+function unlistedProblem(definition: CollectionDefinition, guards: readonly Guard[], scope: SchemaScope) {
+  if (scope.definitions.api.generated) return undefined;
+  const named = guards.flatMap(rolesNamedBy);
+  const wide = blanketRules(definition)
+    .map(({ grantee }) => grantee)
+    .filter((grantee) => grantee.to !== 'roles' || grantee.roles.some((role) => named.includes(role)))
+    .find((grantee) => !listedCollections(scope, grantee).has(definition.name));
+  if (wide === undefined) return undefined;
+  const rule = wide.to === 'roles' ? ruleOfRoles(wide.roles) : wide.to;
+  return `devices can sync all its documents, whatever your resolvers pick. If these show only some, such as the caller's own or the published ones, put their filter into the rule: read: ${rule}({ … }). If these users may read all, write read: ${rule}(true)`;
 }
 
 function guardProblem(definition: CollectionDefinition, type: GraphQLObjectType, ways: Ways): string | undefined {

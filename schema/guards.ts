@@ -35,17 +35,17 @@ export const guardsOfType = ({ extensions }: GraphQLObjectType): readonly Guard[
 export const guardInWords = ({ name, owner }: Guard): string => `@${name} of ${owner}`;
 
 /** Only its function knows whom a guard admits. Its arguments give a hint: names among them are most likely roles. */
-const rolesNamedBy = ({ args }: Guard): readonly string[] =>
+export const rolesNamedBy = ({ args }: Guard): readonly string[] =>
   Object.values(args)
     .flat()
     .filter((value) => typeof value === 'string')
     .filter((text) => /^[a-z][\w:.-]*$/i.test(text));
 
+export const ruleOfRoles = (roles: readonly string[]): string =>
+  roles.length === 0 ? 'signedIn' : `role(${roles.map((role) => `'${role}'`).join(', ')})`;
+
 /** The text of the rule that most likely admits the same users. */
-export function likelyRuleOf(guard: Guard): string {
-  const roles = rolesNamedBy(guard).map((role) => `'${role}'`);
-  return roles.length === 0 ? 'signedIn' : `role(${roles.join(', ')})`;
-}
+export const likelyRuleOf = (guard: Guard): string => ruleOfRoles(rolesNamedBy(guard));
 
 /** Whether a rule most likely admits users whom the guard refuses. */
 export const admitsMore = ({ to }: Grantee, guard: Guard): boolean =>

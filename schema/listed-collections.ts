@@ -4,10 +4,10 @@ import type { CollectionDefinition, Definitions } from '../definitions/definitio
 import type { Grantee } from '../definitions/rules.ts';
 import { referenceIn } from '../definitions/values.ts';
 import { showsReverse } from './concealed-fields.ts';
-import { admitsMore, guardsOfField } from './guards.ts';
+import { admitsMore, type Guard, guardsOfField, rolesNamedBy } from './guards.ts';
 import { resolverTextsOf } from './resolver-texts.ts';
 
-interface Scope {
+export interface SchemaScope {
   readonly schema: GraphQLSchema;
   readonly definitions: Definitions;
 }
@@ -16,10 +16,16 @@ interface Scope {
 const findCall = /\bfind\(\s*(["'`])(?<collection>[^"'`]+)\1\s*(?:,?\s*\)|,\s*\{)/g;
 const signOfChoice = /\b(?:where|filter|principal|if)\b|\.\.\./;
 
+function passes(users: Grantee, guard: Guard): boolean {
+  const named = rolesNamedBy(guard);
+  if (users.to !== 'roles' || named.length === 0) return !admitsMore(users, guard);
+  return users.roles.every((role) => named.includes(role));
+}
+
 /** The names of the collections that such users can certainly list, also through the reverse of a reference. */
-export function listedCollections(scope: Scope, users: Grantee): ReadonlySet<string> {
+export function listedCollections(scope: SchemaScope, users: Grantee): ReadonlySet<string> {
   const texts = Object.values(scope.schema.getQueryType()?.getFields() ?? {})
-    .filter((field) => !guardsOfField(field).some((guard) => admitsMore(users, guard)))
+    .filter((field) => guardsOfField(field).every((guard) => passes(users, guard)))
     .flatMap((field) => resolverTextsOf(field).map(({ text }) => text))
     .filter((text) => !signOfChoice.test(text));
   const listed = new Set(

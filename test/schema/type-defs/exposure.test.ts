@@ -248,6 +248,16 @@ describe('a collection', () => {
     expect(await faultsOf(reading(t.signedIn), { ...queryOf(resolve), api: { generated: true } })).toEqual([]);
   });
 
+  it('must state that also for the role of a directive, whose resolver may show each user only their own', async () => {
+    const pays = (_, __, { find }) => find('pays', unpaid);
+    const sdl = 'type Pay { sum: Int } type Query { pays: [Pay] @auth, every: [Pay] @auth(role: BOSS) }';
+    const app = { ...appOf(sdl), resolvers: { Query: { pays, every: all('pays') } } };
+
+    expect(await casesOf(reading(t.role('STAFF')), app)).toEqual([expect.stringContaining("role('STAFF')(true)")]);
+    for (const read of [t.role('STAFF')(true), [t.role('STAFF')(unpaid.where), t.role('BOSS')]])
+      expect(await faultsOf(reading(read), app)).toEqual([]);
+  });
+
   it.each([
     (_, __, { find }) => find('pays'),
     (_, { first }, tools) => tools.find('pays', { orderBy: [{ sum: 'DESC' }], first }),
