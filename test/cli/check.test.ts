@@ -87,6 +87,15 @@ it('ends with 1 if clients would fail, and names the steps that avoid it', async
 
 Additive: clients keep working
   notes.old is removed, after it was deprecated; documents with a value, which stays stored: 1.
+
+The server would not start, and say:
+These definitions would hide stored documents or values:
+  notes.rating is a string, but has other values in 1 document: "a". Do one of these:
+    Keep it as an int, and add a new field.
+    Convert it, in the options of the collection: migrate: (stored) => (typeof stored.rating === 'number' ? { rating: … } : undefined)
+  notes.status is an enumeration, but has other values in 1 document: "a". Do one of these:
+    Keep 'DONE' among its values.
+    Convert it, in the options of the collection: migrate: (stored) => (stored.status === 'DONE' ? { status: … } : undefined)
 `);
   expect(code).toBe(1);
 });

@@ -152,15 +152,18 @@ describe('a device', () => {
     await tab.client.execute(add);
 
     await restartAs(8);
-    expect((await tab.client.execute(owners)).data).toEqual({ notes: { nodes: [] } });
+    // The other user's sign-in has ended this session, so only unsent mutations were kept.
+    expect(await tab.client.execute(owners)).toMatchObject({ errors: [{ extensions: { code: 'NOT_SYNCED' } }] });
+    expect(tab.client.status.get().waiting).toBe(0);
     device.goOnline();
     await settled();
     device.goOffline();
     await restartAs(7);
-    expect((await tab.client.execute(owners)).data).toEqual(seven);
+    expect(tab.client.status.get().waiting).toBe(1);
     device.goOnline();
     await settled();
 
+    expect((await tab.client.execute(owners)).data).toEqual(seven);
     expect(await ask(server, bearer(adminSecret), owners)).toEqual(seven);
   });
 
