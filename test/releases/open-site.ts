@@ -18,6 +18,10 @@ const withGenericApi = (definitions: string): string => `${definitions.replace('
   const options = released[key] ?? {};
   export default { ...released, [key]: { ...options, api: { generic: options.api?.generated !== false, ...options.api } } };`;
 
+/** The upgrade step of a rule that would admit a former member. */
+const withPresentMembers = (definitions: string): string =>
+  definitions.replaceAll("claim('sub')).exists()", "claim('sub')).eq(true)");
+
 export async function openSite(release: string, site: StoredSite, redis?: RedisServer) {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   const settings = {
@@ -29,7 +33,10 @@ export async function openSite(release: string, site: StoredSite, redis?: RedisS
   const system = openSystem('silent');
   const since = Date.now() - site.madeAt;
   const timers = { ...system.timers, now: () => Date.now() - since };
-  await writeFile(settings.COLLECTIONS, withGenericApi(site.definitions ?? readCollections(release)));
+  await writeFile(
+    settings.COLLECTIONS,
+    withGenericApi(withPresentMembers(site.definitions ?? readCollections(release))),
+  );
   if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
   if (site.redis) await loadRedis(there(redis, 'Redis').client, site.redis);
   if (site.backup) {

@@ -25,7 +25,11 @@ const onMyIssue = signedIn({ issue: { is: { workspace: { is: member } } } });
 const name = string({ required: true, maxLength: 100 });
 
 export const collections = {
-  users: collection('User', { name, email: email({ read: signedIn({ _id: me }) }) }, { access: { read: signedIn } }),
+  users: collection(
+    'User',
+    { name, email: email({ read: signedIn({ _id: me }) }) },
+    { access: { read: signedIn, history: signedIn } },
+  ),
   workspaces: collection('Workspace', { name }, { access: { read: signedIn(member) } }),
   memberships: collection(
     'Membership',
