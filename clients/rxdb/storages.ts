@@ -9,7 +9,11 @@ export interface StoredPlace {
 
 type Schema = InternalStoreCollectionDocType['data']['schema'];
 
-export function openStorage<Row>({ host, databaseName }: StoredPlace, collectionName: string, schema: Schema) {
+export function openStorage<Row>(
+  { host, databaseName }: StoredPlace,
+  collectionName: string,
+  schema: Schema,
+): Promise<RxStorageInstance<Row, unknown, unknown>> {
   const { storage, token, multiInstance, password } = host;
   return storage.createStorageInstance<Row>({
     ...{ databaseName, databaseInstanceToken: token, multiInstance, password },

@@ -1,6 +1,6 @@
 /** What a deploy does to a token of `sync`, for a client that cannot compare digests. */
 import { createClient } from 'graphql-ws';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { anonymous } from '../../../../access/principal.ts';
 import { rightsByRules } from '../../../../access/rules.ts';
@@ -18,6 +18,12 @@ import { asAdmin, upsert } from '../../adapters/members.ts';
 import { syncByHand } from '../sync/by-hand.ts';
 import { embeddedSettings } from './embedded.ts';
 import { additions, addTeam, alterations, type Change, release, remove, settings } from './releases.ts';
+
+// The start would refuse a narrower enumeration here. A replica with older definitions can leave such values behind.
+vi.mock(import('../../../../server/upgrades/losses/losses.ts'), async (original) => ({
+  ...(await original()),
+  narrowedCollections: () => [],
+}));
 
 const tasks = { key: 'tasks', collection: 'tasks', where: undefined };
 const scopes = [
