@@ -15,6 +15,7 @@ import { judgeRoom } from '../../server/inspection/snapshot-findings.ts';
 import { quiet, temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret } from '../server/identity/tokens.ts';
 import { closed, replicaAt, soon } from '../server/sites/watched.ts';
+import { forgetShapes } from '../server/upgrades/shapeless-site.ts';
 import { startChild } from '../servers/child.ts';
 import { allowLoggedError } from '../servers/failure-guard.ts';
 import { startRedis } from '../servers/redis.ts';
@@ -37,6 +38,7 @@ it('D12: the log and doctor name the documents that a new required field hides',
   {
     await using before = await openServer({ DATA_DIR: settings.DATA_DIR });
     await before.run('mutation { upsert(collection: "jobs", document: { _id: "old" }) { __typename } }');
+    await forgetShapes(before.tideline.replica);
   }
   const jobs =
     "t.collection('Job', { title: t.string({ required: true }), rank: t.int({ required: true, default: 3 }) })";
@@ -61,6 +63,7 @@ it('the log, doctor and check suggest `was` for a required field that was rename
     await before.run(
       'mutation { upsert(collection: "jobs", document: { _id: "old", rank: 1, note: "b", title: "a" }) { __typename } }',
     );
+    await forgetShapes(before.tideline.replica);
   }
   const jobs = "t.collection('Job', { label: t.string({ required: true }), note: t.string() })";
   const source = `import * as t from 'tideline'; export default t.defineCollections({ jobs: ${jobs} }, { api: { nonNull: true } });`;

@@ -135,7 +135,7 @@ it('the collector deletes old bytes without an attachment and abandoned uploads,
 
   if (collector instanceof Collector) await collector.collect();
 
-  expect(await readdir(folder)).toEqual(kept);
+  expect(await readdir(folder)).toEqual([...kept, expect.stringMatching(/^sites%2F/)]);
 });
 
 it('an erasure takes the file and its upload, and names what the store may keep', async () => {
