@@ -78,7 +78,7 @@ export class Attempts {
   /** A request without a user would take the access token of whoever signs in next. */
   readonly #isReserved: boolean;
   readonly #user: User | undefined;
-  /** Only a device's mutation has one. A fence and an adapter's push have none. */
+  /** Finds out whether the network blocks just this request. Only a device's mutation is watched for that. */
   readonly #blockage: Blockage | undefined;
   /** Undefined until the first attempt. */
   #last: { readonly client: string; readonly wasConnected: boolean } | undefined;
