@@ -12,7 +12,7 @@ export interface SchemaScope {
   readonly definitions: Definitions;
 }
 
-/** A call of `find` whose options, if any, stand in the text. */
+/** A call of `find` without options, or with an object literal. A variable could hide a filter. */
 const findCall = /\bfind\(\s*(["'`])(?<collection>[^"'`]+)\1\s*(?:,?\s*\)|,\s*\{)/g;
 const signOfChoice = /\b(?:where|filter|principal|if)\b|\.\.\./;
 

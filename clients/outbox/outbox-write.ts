@@ -56,7 +56,7 @@ export interface WriteRequest<Body extends object = object> {
   /** A member that Tideline's answer has. */
   readonly member: string;
   readonly body: Body;
-  /** Those that the app has given an operation. */
+  /** The HTTP headers that the app has given an operation. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly causality?: Causality | undefined;
   /** Whether it does no harm to apply it twice. It then needs no stamp, and never expires. */
