@@ -14,6 +14,7 @@ import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange
 import type { ReplicaStatus } from '../../replica/status.ts';
 import { isSystemCollection } from '../../replica/values/collections.ts';
 import { routerOf } from '../audiences/router.ts';
+import { withoutFormerKeys } from '../former-keys.ts';
 import { GuardedQuery } from '../guarded-query.ts';
 import { GuardedReader } from '../guarded-reader.ts';
 import type { Holdings } from '../holdings.ts';
@@ -278,7 +279,8 @@ export class GuardedReplica {
     const stream = this.#replica.transactions(after, {
       next: (transaction) => {
         try {
-          const changes = seen.changesOf(transaction);
+          const all = seen.changesOf(transaction);
+          const changes = isBehind && !this.rights.isUnlimited ? all.map(withoutFormerKeys) : all;
           if (!isBehind) seen[Symbol.dispose]();
           if (changes.length > 0) listener.next(this.#tagged({ ...transaction, changes }));
         } catch (error) {

@@ -21,7 +21,10 @@ export function addTransaction(builder: Builder): void {
       id: t.id({ description: 'Global.', resolve: globalId }),
       _id: t.exposeID('id', { description: argumentDescriptions.documentId }),
       kind: t.expose('kind', { type: 'ChangeKind', description: 'What happened to it.' }),
-      paths: t.exposeStringList('paths', { description: 'Keypaths written by the transaction.' }),
+      paths: t.exposeStringList('paths', {
+        description:
+          'Keypaths written by the transaction. When a user resumes, each ends before a key that the document has lost.',
+      }),
       document: t.expose('document', {
         type: 'Document',
         nullable: true,

@@ -157,6 +157,23 @@ describe('the transactions under a rule', () => {
     await write({ _id: 'b', text: 'three' });
     expect(await resumed.next()).toMatchObject({ transactions: { changes: [{ _id: 'b', paths: ['text'] }] } });
   });
+
+  it('name no former key of a map to a user who resumes, but to the admin', async () => {
+    await using subscription = await api.as(operator).subscribe(feed);
+    await write({ _id: 'first', owner: 'ann' });
+    const after = textAt(await subscription.next(), 'transactions.token');
+    await write({ _id: 'a', owner: 'ann', guests: { cy: 1, di: { plus: 1 }, ed: 1 } });
+    await api.as(operator).run(`mutation { update(collection: "notes", id: "a", operations: [
+      { remove: { path: "guests.cy" } }, { remove: { path: "guests.di" } }]) { __typename } }`);
+    const replayedTo = async (principal: Principal) => {
+      await using resumed = await api.as(principal).subscribe(feed, { after });
+      return [await resumed.next(), await resumed.next()];
+    };
+    const events = (...lists: string[][]) => lists.map((paths) => ({ transactions: { changes: [{ paths }] } }));
+
+    expect(await replayedTo(ann)).toMatchObject(events(['guests', 'guests.ed', 'owner'], ['guests']));
+    expect((await replayedTo(operator))[1]).toMatchObject(events(['guests.cy', 'guests.di'])[0] ?? {});
+  });
 });
 
 describe('changes under a rule', () => {
