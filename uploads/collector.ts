@@ -2,7 +2,7 @@
  * Removes unused attachments, and bytes that no attachment has.
  * - Bytes are deleted if they are a month old and have no record. So an upload in progress is safe, and so are uploads
  *   whose records another replica has not delivered yet.
- * - Such bytes stay while another site has used the store within that month, as they may be its files.
+ * - Such bytes stay if another site has used the store, as they may be its files.
  * - The bytes of an erased file wait only until no record of a new upload can be on its way.
  * - A replica removes no record while it is cut off from its site, has evicted documents, or is building the index of
  *   attachments: it cannot know then what documents contain.
@@ -114,9 +114,9 @@ export class Collector implements AsyncDisposable {
 
   /** @returns whether another site uses the store */
   async #markUse(): Promise<boolean> {
-    const { replica, blobs, timers, logger } = this.#options;
+    const { replica, blobs, logger } = this.#options;
     const site = { token: replica.token, hasGiven: (token: string) => isOwnToken(replica, token) };
-    const hasOtherSites = await blobs.markUse?.(site, timers.now() - attachmentLimits.expiredKeepMilliseconds);
+    const hasOtherSites = await blobs.markUse?.(site);
     if (hasOtherSites) logger.warn({}, usedByOthers);
     return hasOtherSites ?? false;
   }
@@ -206,7 +206,7 @@ export class Collector implements AsyncDisposable {
 }
 
 const usedByOthers =
-  'another site has used the store of the files within 30 days, or this one before a restore, so unused files stay: give each site its own store';
+  'another site has used the store of the files, or this one before a restore, so unused files stay: once this site alone uses it, delete the objects under sites/ there';
 
 /** A linked site can reach the tokens of the others too. */
 async function isOwnToken(replica: Replica, token: string): Promise<boolean> {

@@ -83,7 +83,22 @@ it.each(['a new site', 'a copy of the site'])('%s deletes no file of a site that
   expect(staging.warnings).toContainEqual(expect.stringContaining('another site'));
 });
 
-it('a site deletes its unused bytes, and keeps one mark, if no other has used the store for a month', async () => {
+it('a site deletes no file of one that has been switched off for months', async () => {
+  const shared = await openSharedStore();
+  {
+    await using seasonal = await openSite(shared);
+    await seasonal.attach(file);
+    await seasonal.collector.collect();
+  }
+  await using site = await openSite(shared);
+
+  shared.pass(6 * expiredKeepMilliseconds);
+  await site.collector.collect();
+
+  expect(await site.blobs.size(sha256(file))).toBe(100);
+});
+
+it('a site deletes its unused bytes, and keeps one mark, once the marks are deleted as its warning says', async () => {
   const shared = await openSharedStore();
   {
     await using former = await openSite(shared);
@@ -91,7 +106,10 @@ it('a site deletes its unused bytes, and keeps one mark, if no other has used th
   }
   await using site = await openSite(shared);
   const unused = await keepBlob(site.blobs, file);
+  await site.collector.collect();
+  expect(site.warnings).toEqual([expect.stringContaining('delete the objects under sites/')]);
 
+  for (const { key } of await Array.fromAsync(shared.store.list('sites/'))) await shared.store.delete(key);
   for (const _ of Array(2)) {
     await site.attach(patterned(70));
     shared.pass(expiredKeepMilliseconds / 2 + unusedLookMilliseconds);
@@ -100,6 +118,5 @@ it('a site deletes its unused bytes, and keeps one mark, if no other has used th
 
   expect(await site.blobs.size(unused)).toBeUndefined();
   expect(await Array.fromAsync(shared.store.list('sites/'))).toHaveLength(1);
-  // Only the first look came within the month.
   expect(site.warnings).toHaveLength(1);
 });

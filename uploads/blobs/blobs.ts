@@ -119,11 +119,8 @@ export interface Blobs {
   delete(sha256: Sha256, keptBefore?: number): Promise<boolean>;
   /** Deletes what versioning keeps of a deleted blob, and logs what the provider refuses. */
   deleteOldVersions?(sha256: Sha256): Promise<void>;
-  /**
-   * Notes in a shared store that the site uses it.
-   * @param since milliseconds since 1970 @returns whether another site has done so since then
-   */
-  markUse?(site: MarkingSite, since: number): Promise<boolean>;
+  /** Notes in a shared store that the site uses it. @returns whether another site has done so */
+  markUse?(site: MarkingSite): Promise<boolean>;
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;
   /**

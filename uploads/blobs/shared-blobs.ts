@@ -73,8 +73,8 @@ export class SharedBlobs extends StoreWithPartials implements Blobs {
     return await deleteIfOlder(this.#store, blobKey(sha256), keptBefore);
   }
 
-  markUse(site: MarkingSite, since: number): Promise<boolean> {
-    return renewMark(this.#store, site, since);
+  markUse(site: MarkingSite): Promise<boolean> {
+    return renewMark(this.#store, site);
   }
 
   async *list(): AsyncGenerator<StoredBlob, void, undefined> {
