@@ -236,6 +236,21 @@ describe('the replication endpoint', () => {
     });
   });
 
+  it('keeps the keys that an edit leaves alone in an object that is stored whole', async () => {
+    const rig = { mast: 'oak', sails: { main: 1, jib: 1 } };
+    const state = { _id: 'whole', parts: { rig } };
+    await post('replication/boats/push', { rows: [{ newDocumentState: state }] });
+    const storeWhole = `mutation ($rig: JSON) { update(collection: "boats", id: "whole",
+      operations: [{ set: { path: "parts.rig", value: $rig, as: REGISTER } }]) { __typename } }`;
+    expect((await server.ask(storeWhole, { rig }, bearer(adminSecret))).errors).toEqual([]);
+    const edited = { _id: 'whole', parts: { rig: { ...rig, sails: { main: 2, jib: 1 } } } };
+
+    await post('replication/boats/push', { rows: [{ assumedMasterState: state, newDocumentState: edited }] });
+
+    const found = await post('store/find', { collection: 'boats', where: { path: '_id', eq: 'whole' } });
+    expect(found.answer.documents).toEqual([edited]);
+  });
+
   it('counts a push once for each key, and says so even if its documents are gone', async () => {
     const headers = { ...bearer(adminSecret), 'idempotency-key': 'a push' };
     // More than the server keeps the results of.
