@@ -9,6 +9,7 @@ import { collection, defineCollections, string } from '../../definitions/languag
 import { buildSchema } from '../../schema/schema.ts';
 import { openServer } from '../servers/tideline.ts';
 import { type Artefacts, compileRelay } from './relay-artefacts.ts';
+import { environmentOfGuide } from './relay-guide.ts';
 
 const trips = collection('Trip', { from: string(), to: string(), reason: string() });
 const typeDefs = printSchema(buildSchema(checkDefinitions(defineCollections({ trips }, { history: { days: 1 } }))));
@@ -31,8 +32,8 @@ const rootValue = {
   undo: { skipped: ['from', 'to'].map((path) => ({ id: 't', path })) },
 };
 
-const plainEnvironment = () =>
-  new Environment({ network: Network.create(() => Observable.create(() => {})), store: new Store(new RecordSource()) });
+const network = Network.create(() => Observable.create(() => {}));
+const plainEnvironment = () => new Environment({ network, store: new Store(new RecordSource()) });
 
 /** Stores what the compiled text selects. @returns a function that reads it */
 async function store(environment: Environment, name: string) {
@@ -57,6 +58,15 @@ it("keeps a move's places out of its document", async () => {
   await store(environment, 'TripsMovedSubscription');
 
   expect(read()).toMatchObject({ trip: { from: 'Oslo', to: 'Rome' } });
+});
+
+it("keeps a removal's reason out of its document, with the guide's getDataID", async () => {
+  const environment = environmentOfGuide(network);
+  const read = await store(environment, 'TripsQuery');
+
+  await store(environment, 'TripsRemovedSubscription');
+
+  expect(read()).toMatchObject({ trip: { reason: 'work' } });
 });
 
 it("keeps a removal's reason out of its document, with the adapter", async () => {

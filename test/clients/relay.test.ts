@@ -4,15 +4,7 @@
  */
 import { printSchema } from 'graphql';
 import { type Client, createClient } from 'graphql-ws';
-import {
-  commitMutation,
-  createOperationDescriptor,
-  Environment,
-  fetchQuery,
-  RecordSource,
-  requestSubscription,
-  Store,
-} from 'relay-runtime';
+import { commitMutation, createOperationDescriptor, fetchQuery, requestSubscription } from 'relay-runtime';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { loadDefinitions } from '../../definitions/load.ts';
@@ -20,6 +12,7 @@ import { buildSchema } from '../../schema/schema.ts';
 import { blockOf, taggedIn } from '../guide/pages.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { type Artefacts, compileRelay } from './relay-artefacts.ts';
+import { environmentOfGuide } from './relay-guide.ts';
 import { isData, networkTo } from './relay-network.ts';
 
 const operations = [
@@ -62,7 +55,7 @@ interface People {
 
 /** Opens an environment with the list in its store. */
 async function openEnvironment() {
-  const environment = new Environment({ network: networkTo(server, socket), store: new Store(new RecordSource()) });
+  const environment = environmentOfGuide(networkTo(server, socket));
   const query = artefacts.request('PeopleQuery');
   const operation = createOperationDescriptor(query, {});
   environment.retain(operation);
