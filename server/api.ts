@@ -310,9 +310,13 @@ const isLocal = ({ loopback, publicUrl }: AccessPolicy): boolean =>
   loopback && (publicUrl === undefined || isLoopback(publicUrl.hostname));
 
 function policyOf(configuration: Configuration): AccessPolicy {
-  const { corsOrigins, publicUrl, trustedHops, clientAddressHeader, hasTls, isForThisMachine } = configuration;
   return {
-    ...{ corsOrigins, publicUrl, trustedHops, clientAddressHeader, hasTls, isForThisMachine },
+    corsOrigins: configuration.corsOrigins,
+    publicUrl: configuration.publicUrl,
+    trustedHops: configuration.trustedHops,
+    clientAddressHeader: configuration.clientAddressHeader,
+    hasTls: configuration.hasTls,
+    isForThisMachine: configuration.isForThisMachine,
     loopback: configuration.isOnLoopback,
     takesCookies: configuration.identity.authenticate !== undefined,
   };

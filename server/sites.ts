@@ -19,7 +19,7 @@ import type { JobAccess } from './jobs/tools.ts';
 import { wait } from './jobs/waiting.ts';
 import type { Minimums } from './minimums/minimums.ts';
 import type { AuditLog } from './operation/audit-log.ts';
-import { openPasses } from './passes.ts';
+import { openPasses, type Passes } from './passes.ts';
 import { Admission, lacksSecret } from './sites/admission.ts';
 import { makeReceiptKey } from './sites/attachment-receipts.ts';
 import { completeCascades } from './sites/cascades.ts';
@@ -66,7 +66,7 @@ export function openSites(
   dismissals: Dismissals,
   closers: AsyncDisposableStack,
 ): Sites {
-  const { configuration, definitions, identity, attachments, hubFiles, audit } = parts;
+  const { configuration, definitions, identity, attachments, audit } = parts;
   const { replica } = parts.store;
   const { logger, timers, random, linkLimits } = parts.system;
   const observer = new LinkKeeper({ replica, timers, logger, isSpoke: configuration.hub !== undefined });
@@ -95,36 +95,53 @@ export function openSites(
   const duplicates = new Duplicates({ replica, definitions, logger, timers, isLinked, signal: closing.signal });
   const standing = { hub: configuration.hub, misfit, unstored: observer.unstored };
   const links = new SiteLinks({ ...standing, duplicates, replica, timers, definitions, audit });
-  return {
-    ...{ spokes, admission, links, duplicates, awaited, misfit },
-    hubContact: hub && (() => hubContactOf(replica, hub.settings.name, hub.bridge)),
-    async start() {
-      isStarted = true;
-      const problem = misfit();
-      if (problem !== undefined) logger.error({}, problem);
-      else if (hub && hubFiles) {
-        jobs.run('bridge', (signal) => keepEndedSessions(replica).then(() => hub.work(signal)));
-        const sending = { replica, attachments, hub: hubFiles, timers, logger };
-        jobs.run('files', (signal) => new FileSender(sending, signal).run());
-      } else if (definitions.spokes) {
-        const collections = hubCollectionsOf(definitions);
-        replica.spokes.collections = collections;
-        const upkeep = { replica, definitions, links, timers, logger, access: jobs.access };
-        if (collections.testedPaths.size > 0) jobs.run('departures', (signal) => sweepDepartures(upkeep, signal));
-        jobs.run('requests', (signal) => sweepRequests(upkeep, signal));
-        if (collections.withDependents.size > 0) jobs.run('cascades', (signal) => completeCascades(upkeep, signal));
-        await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
-        if (takesCookies)
-          await openClaimsKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksClaimsKey));
-        await passes.start();
-      }
-      if (problem === undefined) startDeciding(parts, jobs);
-      if (refresh() !== undefined) logger.info({}, `${refresh()}, and is not ready before`);
-      while (refresh() !== undefined)
-        if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))
-          throw new StoreUnavailableError('this replica is stopping');
-    },
-  };
+
+  async function untilRefreshed(): Promise<void> {
+    if (refresh() !== undefined) logger.info({}, `${refresh()}, and is not ready before`);
+    while (refresh() !== undefined)
+      if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))
+        throw new StoreUnavailableError('this replica is stopping');
+  }
+
+  async function start(): Promise<void> {
+    isStarted = true;
+    const problem = misfit();
+    if (problem !== undefined) logger.error({}, problem);
+    else {
+      if (hub) startSpoke(parts, jobs, hub);
+      else await startHub(parts, jobs, links, passes);
+      startDeciding(parts, jobs);
+    }
+    await untilRefreshed();
+  }
+
+  const hubContact = hub && (() => hubContactOf(replica, hub.settings.name, hub.bridge));
+  return { spokes, admission, links, duplicates, awaited, misfit, hubContact, start };
+}
+
+function startSpoke({ store, system, attachments, hubFiles }: SiteParts, jobs: SiteJobs, hub: HubLink): void {
+  if (hubFiles === undefined) return;
+  const { replica } = store;
+  jobs.run('bridge', (signal) => keepEndedSessions(replica).then(() => hub.work(signal)));
+  const sending = { replica, attachments, hub: hubFiles, timers: system.timers, logger: system.logger };
+  jobs.run('files', (signal) => new FileSender(sending, signal).run());
+}
+
+async function startHub(parts: SiteParts, jobs: SiteJobs, links: SiteLinks, passes: Passes): Promise<void> {
+  const { configuration, definitions } = parts;
+  if (definitions.spokes === undefined) return;
+  const { replica } = parts.store;
+  const { logger, timers, random } = parts.system;
+  const collections = hubCollectionsOf(definitions);
+  replica.spokes.collections = collections;
+  const upkeep = { replica, definitions, links, timers, logger, access: jobs.access };
+  if (collections.testedPaths.size > 0) jobs.run('departures', (signal) => sweepDepartures(upkeep, signal));
+  jobs.run('requests', (signal) => sweepRequests(upkeep, signal));
+  if (collections.withDependents.size > 0) jobs.run('cascades', (signal) => completeCascades(upkeep, signal));
+  await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
+  if (configuration.identity.authenticate !== undefined)
+    await openClaimsKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksClaimsKey));
+  await passes.start();
 }
 
 function startDeciding(parts: SiteParts, jobs: Pick<Jobs, 'run' | 'runHere'>): void {

@@ -113,7 +113,12 @@ export class Attempts {
     const signal = this.#signal;
     try {
       const { token, data: answer } = await connection.post(path, () => this.#json(), {
-        ...{ member, headers, checkToken, isPrompt, signal, user: this.#user },
+        member,
+        headers,
+        checkToken,
+        isPrompt,
+        signal,
+        user: this.#user,
         idempotencyKey: idempotencyKeyOf({ ...this.#write, key, generation: this.#key.generation }),
         idempotencySince: () => this.#key.since,
         failsAlone: () => this.#blockage?.isSuspected === true,
@@ -142,7 +147,9 @@ export class Attempts {
 
   /** Claims the write for an attempt. @returns the attempt's causality token */
   async #ready(): Promise<string | undefined> {
-    const [late, key, { connection }] = [this.#late, this.#key, this.#options];
+    const late = this.#late;
+    const key = this.#key;
+    const { connection } = this.#options;
     const blocked = this.#blockage?.verdict();
     if (blocked) throw blocked;
     throwIfAborted(this.#signal);
@@ -177,7 +184,8 @@ export class Attempts {
    */
   #controls(): Controls {
     const { connection, waiting } = this.#options;
-    const [user, signal] = [this.#user, this.#signal];
+    const user = this.#user;
+    const signal = this.#signal;
     return {
       signal,
       control: () => connection.request(fenceDocument, {}, { user, signal, isPrompt: true, failed: raise }),
@@ -214,7 +222,8 @@ export class Attempts {
   }
 
   #json(): object {
-    const [request, options] = [this.#request, this.#options];
+    const request = this.#request;
+    const options = this.#options;
     const client = this.#last?.client ?? '';
     return bodyOf(request, options.clock, {
       client,

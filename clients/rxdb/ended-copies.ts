@@ -13,6 +13,7 @@ import {
   type InternalStoreDocType,
   type RxCollection,
   type RxDatabase,
+  type RxStorageInstance,
 } from 'rxdb';
 import type { HasEnded } from '../connection/ended-sessions.ts';
 import { isProgress } from '../migrations/rxdb-progress.ts';
@@ -25,26 +26,29 @@ import { type StoredPlace, withStorage } from './storages.ts';
 import { StoredDocuments } from './stored-documents.ts';
 
 type Description = InternalStoreCollectionDocType['data'];
+type CheckpointStorage = RxStorageInstance<CheckpointDocument, unknown, unknown>;
 
 export const lockNameOf = (database: string, collection: string): string => `${database} tideline ${collection}`;
 
 /** The lock names of the collections that this page replicates. Each forgets between its own steps. */
 const replicated = new Set<{ readonly lockName: string }>();
 
-/** Makes each checkpoint load all documents again. @returns the documents of unfinished pushes */
+/** Makes a checkpoint load all documents again. @returns the documents of its unfinished pushes */
+async function restartCheckpoint(storage: CheckpointStorage, token: string): Promise<readonly string[]> {
+  const previous = await getSingleDocument(storage, checkpointId);
+  const stored = previous?.checkpointData;
+  if (!previous || !isProgress(stored)) return [];
+  const document = { ...previous, _rev: createRevision(token, previous), checkpointData: withoutTokens(stored) };
+  const [error] = (await storage.bulkWrite([{ previous, document }], 'tideline')).error;
+  if (error) throw new Error(`cannot store the checkpoint of ${storage.collectionName}`, { cause: error });
+  return [stored.push ?? [], stored.postponed ?? []].flat().flatMap((push) => [...idsOf(push)]);
+}
+
 async function restartCheckpoints(place: StoredPlace, { connectedStorages }: Description): Promise<Set<string>> {
   const pushed = new Set<string>();
   for (const { collectionName, schema } of connectedStorages)
     await withStorage<CheckpointDocument>(place, collectionName, schema, async (storage) => {
-      const previous = await getSingleDocument(storage, checkpointId);
-      const stored = previous?.checkpointData;
-      if (!previous || !isProgress(stored)) return;
-      for (const push of [stored.push ?? [], stored.postponed ?? []].flat())
-        for (const id of idsOf(push)) pushed.add(id);
-      const _rev = createRevision(place.host.token, previous);
-      const document = { ...previous, _rev, checkpointData: withoutTokens(stored) };
-      const [error] = (await storage.bulkWrite([{ previous, document }], 'tideline')).error;
-      if (error) throw new Error(`cannot store the checkpoint of ${collectionName}`, { cause: error });
+      for (const id of await restartCheckpoint(storage, place.host.token)) pushed.add(id);
     });
   return pushed;
 }

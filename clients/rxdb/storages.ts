@@ -16,8 +16,14 @@ export function openStorage<Row>(
 ): Promise<RxStorageInstance<Row, unknown, unknown>> {
   const { storage, token, multiInstance, password } = host;
   return storage.createStorageInstance<Row>({
-    ...{ databaseName, databaseInstanceToken: token, multiInstance, password },
-    ...{ collectionName, schema, options: {}, devMode: overwritable.isDevMode() },
+    databaseName,
+    databaseInstanceToken: token,
+    multiInstance,
+    password,
+    collectionName,
+    schema,
+    options: {},
+    devMode: overwritable.isDevMode(),
   });
 }
 

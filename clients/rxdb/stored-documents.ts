@@ -88,7 +88,8 @@ export class StoredDocuments {
       const writes = rows
         .filter((row) => isDone(localOf(row)))
         .map((previous) => {
-          const [_rev, _meta] = [createRevision(database.token, previous), { ...previous._meta, lwt: longAgo }];
+          const _rev = createRevision(database.token, previous);
+          const _meta = { ...previous._meta, lwt: longAgo };
           return { previous, document: { ...previous, _rev, _meta } };
         });
       if (writes.length > 0) await database.lockedRun(() => storage.bulkWrite(writes, context));
