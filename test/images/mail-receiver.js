@@ -1,4 +1,4 @@
-/** An SMTP server on loopback that demands a password, and prints each mail as a line of JSON. */
+/** An SMTP server on loopback that demands STARTTLS and a password, and prints each mail as a line of JSON. */
 import { buffer } from 'node:stream/consumers';
 import PostalMime from 'postal-mime';
 import { SMTPServer } from 'smtp-server';
@@ -6,8 +6,6 @@ import { SMTPServer } from 'smtp-server';
 const [port, password] = process.argv.slice(2);
 
 new SMTPServer({
-  // The app would not trust a certificate of ours.
-  disabledCommands: ['STARTTLS'],
   disableReverseLookup: true,
   onAuth(given, _, answer) {
     answer(given.password === password ? null : new Error('wrong password'), { user: given.username });

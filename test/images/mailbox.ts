@@ -26,7 +26,8 @@ export async function openMailbox(): Promise<Mailbox> {
   await receiver.said('listening');
   const mails = (): Mail[] => (receiver.lastWords.match(/^\{.*\}$/gm) ?? []).map((line) => JSON.parse(line));
   return {
-    url: `smtp://app@example.com:${password}@127.0.0.1:${port}`,
+    // The receiver's certificate is self-signed.
+    url: `smtp://app@example.com:${password}@127.0.0.1:${port}?tls.rejectUnauthorized=false`,
     async mailTo(address, subject) {
       await expect.poll(mails, within).toContainEqual(expect.objectContaining({ to: address, subject }));
       return mails().find((mail) => mail.to === address && mail.subject === subject) ?? expect.unreachable();
