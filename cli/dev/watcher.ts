@@ -33,7 +33,9 @@ export class Watcher {
     const former = this.#app;
     const files = [...codeFiles, ...envFiles];
     this.#envFiles = envFiles;
-    this.#texts = new Map(files.map((path) => [path, textOf(path)]));
+    // The known content stays, because the former watcher may close before it has reported a save.
+    this.#texts = new Map(codeFiles.map((path) => [path, this.#texts.get(path) ?? textOf(path)]));
+    this.acceptEnvFiles();
     // A path may be a large folder: Python's virtual environments are often called `.env`.
     const app = watch(files, { ignoreInitial: true, depth: 0 })
       .on('all', (_event, path) => {
@@ -48,8 +50,8 @@ export class Watcher {
   }
 
   /**
-   * Call this before `follow` or `acceptEnvFiles` during a restart. These take the files' present content as known, and
-   * would so lose a save whose event has not arrived yet.
+   * Call this before `follow` or `acceptEnvFiles` during a restart. These take the env files' present content as known,
+   * and would so lose a save whose event has not arrived yet.
    */
   checkFiles(): void {
     if ([...this.#texts.keys()].some((path) => this.#hasNewText(path))) this.#note('app');
@@ -73,6 +75,7 @@ export class Watcher {
     await pause(devLimits.settleMilliseconds);
     const parts = new Set(this.#changed);
     this.#changed.clear();
+    for (const path of this.#texts.keys()) this.#texts.set(path, textOf(path));
     return parts;
   }
 
