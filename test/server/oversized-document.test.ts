@@ -27,6 +27,10 @@ function oversizedDocument(objects = 5_500_000): Buffer {
   return Buffer.from(encodeDocument(state));
 }
 
+/** The site's own records stay, because the start reads them. */
+const replaceDocuments = (folder: string, bytes: Buffer) =>
+  damage(folder, 'kept-states', (stored, key) => (key.includes('__') ? stored : bytes));
+
 it('a document that is larger than a result may be is read, pulled and exported, but not many times at once', async () => {
   await using folder = await temporaryFolder();
   const [DATA_DIR, file] = [join(folder.path, 'data'), join(folder.path, 't.ndjson')];
@@ -36,7 +40,7 @@ it('a document that is larger than a result may be is read, pulled and exported,
     await first.run(upsert, { d: { _id: 'large' } });
   }
   const objects = 1_500_000;
-  await damage(DATA_DIR, 'kept-states', () => oversizedDocument(objects));
+  await replaceDocuments(DATA_DIR, oversizedDocument(objects));
   await using server = await startServer({ DATA_DIR, NODE_OPTIONS: '--max-old-space-size=1024' });
   await server.run(upsert, { d: { _id: 'small' } });
   const read = (fields: string) =>
@@ -67,9 +71,7 @@ describe('a server whose data folder has documents that are too large for any me
         await server.run(mutation, { document: { _id } });
       }
     }
-    const bytes = oversizedDocument();
-    // The site's own records stay, or the log would name one of them.
-    await damage(folder, 'kept-states', (stored, key) => (key.includes('__') ? stored : bytes));
+    await replaceDocuments(folder, oversizedDocument());
     await forgetDocumentFormat(folder);
   });
   afterEach(() => rm(folder, { recursive: true }));
