@@ -7,11 +7,13 @@ import { promisify } from 'node:util';
 import { brotliCompress, constants, createGunzip, gzip } from 'node:zlib';
 import { type GraphQLSchema, parse, validate } from 'graphql';
 import Negotiator from 'negotiator';
+import { lateImport } from '../../common/late-import.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { appSchema } from '../../schema/app-schema.ts';
 import { commonExamples, type Example, sampleExamples } from './examples.ts';
 import { ownExamples, withOwnSchema, withoutCollections } from './own-examples.ts';
-import { graphiqlPage } from './page.ts';
+
+const loadPage = lateImport(() => import('./page.ts'));
 
 interface Page {
   readonly etag: string;
@@ -39,6 +41,7 @@ export function examplesFor(schema: GraphQLSchema, { collections }: Definitions)
 }
 
 async function makePage(examples: readonly Example[]): Promise<Page> {
+  const { graphiqlPage } = await loadPage();
   const { html, script } = await graphiqlPage(examples);
   const scriptHash = createHash('sha256').update(script).digest('base64');
   const bytes = Buffer.from(html);

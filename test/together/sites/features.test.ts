@@ -129,8 +129,12 @@ describe('reading', () => {
     }
 
     const created = 'createdBy,number,store,team,text,title,updatedAt';
-    const updates = ['text,updatedAt', 'labels.:a,updatedAt,votes'];
-    for (const next of [live, await east.ann.subscribe(stream(before))]) {
+    // Ann has lost the task by the time she resumes, and so may not learn its label.
+    for (const [next, label] of [
+      [live, 'labels.:a'],
+      [await east.ann.subscribe(stream(before)), 'labels'],
+    ] as const) {
+      const updates = ['text,updatedAt', `${label},updatedAt,votes`];
       const told = [];
       while (told.length < 4)
         for (const { kind, paths } of (await next()).changes) told.push([kind, paths.sort().join()]);
