@@ -106,6 +106,8 @@ function collectionsOf(changes: ReadonlySet<DeployedChange>, witness: Witness) {
       { body: string() },
       {
         access: allowing(signedIn),
+        // Every write has a receipt. As checks, the witness's reads would let each of them win its conflicts (C61).
+        merges: true,
         beforeCommit({ before, after, get }) {
           if (after?.body === invalidBody) return { code: 'INVALID', message: 'is invalid' };
           const has = (other: number) => Boolean(get('receipts', String(other)));

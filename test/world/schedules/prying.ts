@@ -30,6 +30,9 @@ export async function pry(stage: Stage, by: Actor): Promise<boolean> {
     memo: history(collection: "memos", id: "memo") { nodes { before after } }
     topic: history(collection: "topics", id: "ta") { nodes { before after } }
   }`;
+  // With autoSync, a device keeps the history that its user has read.
+  if (!by.server && stage.seat(by.user).budget)
+    stage.recorder.journal.keptHistories.push({ user: by.user, document: 'topics/ta' });
   const find = (collection: string) =>
     stage.post(by.user, 'replica 0', '/api/v1/store/find', JSON.stringify({ collection }));
   const [{ data }] = await Promise.all([stage.ask(by, query), ...['charts', 'topics', 'memos'].map(find)]);
