@@ -49,6 +49,7 @@ export async function runAfterBase(
   const { after = nothingSeen } = earlier;
   const lacksCause = after !== nothingSeen && isAwaited(after) && (await waitFor(replica, encodeToken(after)));
   if (lacksCause) throw lacksCause;
+  if (!replica.status.connected) await checkHasShown(replica, earlier, isAwaited);
   const tokens = awaitedTokensOf(earlier).filter(isAwaited);
   const waits = await Promise.all(
     tokens.map(async (token) => ({ token, error: await waitFor(replica, encodeToken(token)) })),
@@ -57,6 +58,21 @@ export async function runAfterBase(
   const behind = waits.find(({ token, error }) => error && mayGetLater(replica, token))?.error;
   if (behind && causedByLack.has(codeOf(result))) throw behind;
   return result;
+}
+
+/**
+ * V9. Without the version at which a row was shown, the write would count as having seen none of its values, and so
+ * could not remove them. @throws {ReplicaBehindError}
+ */
+async function checkHasShown(
+  replica: Replica,
+  { shown, after = nothingSeen }: EarlierRequest,
+  isAwaited: (token: Token) => boolean,
+): Promise<void> {
+  for (const token of new Set(shown?.values())) {
+    const behind = isLater(token, after) && isAwaited(token) && (await waitFor(replica, encodeToken(token)));
+    if (behind) throw behind;
+  }
 }
 
 function mayGetLater(replica: Replica, token: Token): boolean {

@@ -55,6 +55,31 @@ it('W4: a replica that is cut off takes a write whose token it lacks, and refuse
   expect(await b.ann.read('notes', 'n')).toEqual({ _id: 'n', text: 'b', conflicts: {} });
 });
 
+it('V9: a replica that is cut off puts off a write to a row that was shown at a later version', async () => {
+  const { a, b } = await openTwo();
+  const after = await a.bob.write(edit('set: { text: "seen" }'));
+  await b.ann.read('tasks', 't', after);
+  b.server.cutFromRedis();
+  await settled();
+  const token = await a.bob.write(upsert('notes', '_id: "n", text: "later"'));
+  const causality = {
+    basedOn: after,
+    after,
+    collections: [],
+    lastContact: token,
+    shown: [{ token, rows: ['tasks t'] }],
+  };
+  const clear = edit('set: { state: "begun" }, remove: [text]');
+
+  expect((await b.ann.send(clear, causality)).outcome).toBe('REPLICA_BEHIND');
+  b.server.healRedis();
+  await settled();
+  const cleared = await b.ann.write(clear, causality);
+
+  const { state, text } = await a.bob.read('tasks', 't', cleared);
+  expect({ state, text }).toEqual({ state: 'begun', text: undefined });
+});
+
 describe('a pushed removal', () => {
   const comment = (fields: string) => upsert('comments', fields);
   async function open() {

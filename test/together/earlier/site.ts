@@ -115,6 +115,8 @@ const definitionsWith = (events: SinkEvent[] | undefined) =>
 export interface Causality {
   readonly token?: string;
   readonly basedOn?: unknown;
+  readonly after?: unknown;
+  readonly collections?: unknown;
   readonly lastContact?: unknown;
   readonly shown?: unknown;
   readonly online?: unknown;
