@@ -6,9 +6,16 @@ import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import { shownType } from '../replica/crdt/node.ts';
 import { shownValue } from '../replica/crdt/shown.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import { checkDefined } from './write-requests.ts';
+
+export const checkPushed: typeof checkDefined = (context, collection, json, argument) => {
+  const { id, fields } = checkDefined(context, collection, json, argument);
+  const stored = id === undefined ? undefined : context.reader.get(collection, id);
+  return { id, fields: withUneditedKeys(fields, stored?.state.root) };
+};
 
 /** @param stored what the writer sees at the place of the edit */
-export function withUneditedKeys(edit: ValueObject, stored: DocumentNode | undefined): ValueObject {
+function withUneditedKeys(edit: ValueObject, stored: DocumentNode | undefined): ValueObject {
   if (stored === undefined) return edit;
   if (shownType(stored) !== 'MAP') return laidOver(edit, shownValue(stored));
   const completed = emptyObject();

@@ -20,7 +20,6 @@ import { type NewId, seeded } from './device-operation.ts';
 import { hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { checkPrecondition, type PreconditionArguments } from './preconditions.ts';
-import { withUneditedKeys } from './pushed-edits.ts';
 import type { SharedContext, SharedReader, SharedWriter } from './shared-context.ts';
 import { checkAttachments } from './update-operations.ts';
 import { type ArgumentOf, WriteSize } from './write-size.ts';
@@ -101,14 +100,13 @@ export function upsertOf(
   argument: string,
   strategy: Upserting,
   attachments: readonly string[] = [],
+  check = checkDefined,
 ): Write {
   const argumentOf: ArgumentOf = (path) =>
     `${argument}.${formatKeypath(namedPath(rootOf(context.definitions.get(collection)), path))}`;
   new WriteSize(context, collection, isRecord(json) && json._id).add([], json, argumentOf);
-  const { id, fields: given } = checkDefined(context, collection, json, argument);
+  const { id, fields } = check(context, collection, json, argument);
   const { device } = context;
-  const isPushed = context.mustRemove && !device && id !== undefined;
-  const fields = isPushed ? withUneditedKeys(given, context.reader.get(collection, id)?.state.root) : given;
   const ifRemoved = context.definitions.get(collection)?.ifRemoved;
   return (writer, newId) => {
     // Another replica may be creating a document with the same id. A generated id needs no such condition.

@@ -13,8 +13,10 @@ import { checkFilter, checkSelection, type FilterInput, scopeOf } from './filter
 import type { DocumentName } from './global-ids.ts';
 import { openCollection } from './open-collections.ts';
 import type { PreconditionArguments } from './preconditions.ts';
+import { checkPushed } from './pushed-edits.ts';
 import { checkOperations, namedAttachments, type UpdateOperationInput } from './update-operations.ts';
 import {
+  checkDefined,
   type IdsPayload,
   type Selection,
   takeAway,
@@ -45,7 +47,8 @@ export interface UpsertArguments {
 
 export function upsert(_: unknown, args: UpsertArguments, context: Context): MaybePromise<DocumentPayload> {
   const collection = openCollection(context, args.collection);
-  const request = upsertOf(context, collection, args.document, 'document', args.strategy);
+  const check = context.mustRemove && !context.device ? checkPushed : checkDefined;
+  const request = upsertOf(context, collection, args.document, 'document', args.strategy, [], check);
   return writeOne(context, request, (document) => ({ document }));
 }
 
