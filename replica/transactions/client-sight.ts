@@ -1,5 +1,6 @@
 /** Tells what the client of a backdated write had seen. */
 
+import { PreconditionFailedError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
 import { type DocumentName, keyOf } from '../crdt/delta.ts';
@@ -115,6 +116,16 @@ export class ClientSight implements MissedRemovals {
         covers({ ...context, others: noOthers }, nobody, this.#prefix.ancestry, stamp),
       ),
     };
+  }
+
+  /**
+   * W4. Under a token that is not here yet, the client counts as having seen nothing, so a removal would take nothing.
+   * @throws {PreconditionFailedError}
+   */
+  checkCanRemove(collection: string, id: string): void {
+    if (!this.#write.isBaseToCome) return;
+    const token = documentTokenOf(this.#write, collection, id);
+    if (token?.position && this.#placed(token) === undefined) throw new PreconditionFailedError(collection, id);
   }
 
   seenOf({ collection, id, state }: StoredDocument): SeenDocument {

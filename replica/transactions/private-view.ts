@@ -27,7 +27,7 @@ import type { CommitCheck, CounterPaths, DocumentWriter, RemoveOptions, Undoing 
 import { removedAndUpserted } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
-import type { ValueObject } from '../values/value.ts';
+import { isValueObject, type ValueObject } from '../values/value.ts';
 import type { EndedRun } from './check-conditions.ts';
 import type { ClientSight } from './client-sight.ts';
 import { type Draft, Drafts, namesOwnOrigin, undoNotAlone } from './drafts.ts';
@@ -47,6 +47,10 @@ export interface RunOptions {
   /** The time that the first run has shown to code which does not run again. This run shows it too. */
   readonly firstTime?: Time | undefined;
 }
+
+/** A `set` of a map removes the former keys. */
+const removesValues = (operation: UpdateOperation): boolean =>
+  operation.kind === 'remove' || (operation.kind === 'set' && isValueObject(operation.value));
 
 export class PrivateView extends RunNotes implements DocumentWriter {
   readonly basis: RunBasis;
@@ -390,6 +394,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
     isCounter: CounterPaths,
   ): StoredDocument {
     if (!this.get(collection, id)) throw new DocumentNotFoundError(collection, id);
+    if (this.sight && operations.some(removesValues)) this.#checkCanRemove(collection, id);
     const { draft } = this.#draft(collection, id);
     updateOverImplied(draft, this.#base.implied.fieldsOf(collection), operations, isCounter);
     return this.#written(collection, id);
@@ -398,11 +403,16 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   remove(collection: string, id: string, options?: RemoveOptions): boolean {
     const isRecorded = options?.evenIfMissing && this.#logged?.keepsHistory;
     if (!isRecorded && !this.get(collection, id)) return false;
+    this.#checkCanRemove(collection, id);
     const draft = this.#draft(collection, id);
     if (draft.upserted) throw removedAndUpserted(collection, id);
     draft.removed = true;
     draft.draft.remove(options?.endsCreation);
     return true;
+  }
+
+  #checkCanRemove(collection: string, id: string): void {
+    if (!this.#isAsOfNow && !isSystemCollection(collection)) this.sight?.checkCanRemove(collection, id);
   }
 
   redo(collection: string, id: string, intent: Intent): void {

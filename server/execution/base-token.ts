@@ -1,6 +1,6 @@
 /**
  * A backdated mutation waits for the token on which it is based, and then runs even if that version has not arrived
- * (W4). It then replaces fewer values, and so loses nothing.
+ * (W4). It then replaces fewer values, and so loses nothing. A removal would lose its effect, and is put off.
  */
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
@@ -9,6 +9,9 @@ import { encodeToken, type Token } from '../../replica/names/causality-token.ts'
 import type { Replica } from '../../replica/replica.ts';
 import { type EarlierRequest, nothingSeen } from '../operation/earlier.ts';
 import { codeOf, type Result } from '../operation/result.ts';
+
+/** @see EarlierWrite.isBaseToCome */
+export type BasedMutation = (isBaseToCome: boolean) => MaybePromise<Result>;
 
 /** Refusals that a document may cause which the client has seen, and the replica lacks. */
 const causedByLack: ReadonlySet<string | undefined> = new Set([
@@ -43,36 +46,20 @@ function awaitedTokensOf(earlier: EarlierRequest): readonly Token[] {
 export async function runAfterBase(
   replica: Replica,
   earlier: EarlierRequest,
-  mutate: () => MaybePromise<Result>,
+  mutate: BasedMutation,
   isAwaited = (_token: Token) => true,
 ): Promise<Result> {
   const { after = nothingSeen } = earlier;
   const lacksCause = after !== nothingSeen && isAwaited(after) && (await waitFor(replica, encodeToken(after)));
   if (lacksCause) throw lacksCause;
-  if (!replica.status.connected) await checkHasShown(replica, earlier, isAwaited);
   const tokens = awaitedTokensOf(earlier).filter(isAwaited);
   const waits = await Promise.all(
     tokens.map(async (token) => ({ token, error: await waitFor(replica, encodeToken(token)) })),
   );
-  const result = await mutate();
   const behind = waits.find(({ token, error }) => error && mayGetLater(replica, token))?.error;
+  const result = await mutate(behind !== undefined);
   if (behind && causedByLack.has(codeOf(result))) throw behind;
   return result;
-}
-
-/**
- * V9. Without the version at which a row was shown, the write would count as having seen none of its values, and so
- * could not remove them. @throws {ReplicaBehindError}
- */
-async function checkHasShown(
-  replica: Replica,
-  { shown, after = nothingSeen }: EarlierRequest,
-  isAwaited: (token: Token) => boolean,
-): Promise<void> {
-  for (const token of new Set(shown?.values())) {
-    const behind = isLater(token, after) && isAwaited(token) && (await waitFor(replica, encodeToken(token)));
-    if (behind) throw behind;
-  }
 }
 
 function mayGetLater(replica: Replica, token: Token): boolean {

@@ -289,13 +289,17 @@ export class Execution {
     const judged = earlier && withLastContact(earlier, request, this.#options.now());
     const write = judged && this.#writeOf(judged, request);
     const claims = judged && formerClaimsOf(judged, request.principal);
-    const run = () =>
-      this.#runner.metered(request, () =>
-        isMutation ? this.#mutate(operation, request, write, claims) : this.#query(operation, request),
-      );
-    const work = () => this.roles.ready(request.principal)?.then(run) ?? run();
+    const workAs = (made: EarlierWrite | undefined) => {
+      const run = () =>
+        this.#runner.metered(request, () =>
+          isMutation ? this.#mutate(operation, request, made, claims) : this.#query(operation, request),
+        );
+      return this.roles.ready(request.principal)?.then(run) ?? run();
+    };
+    const work = () => workAs(write);
+    const mutate = (isBaseToCome: boolean) => workAs(write && { ...write, isBaseToCome });
     const based =
-      earlier?.basedOn || earlier?.after ? () => runBased(this.#options.replica, earlier, request, work) : work;
+      earlier?.basedOn || earlier?.after ? () => runBased(this.#options.replica, earlier, request, mutate) : work;
     const tokens = operation.isIntrospection ? undefined : this.#awaitedBy(request);
     const waited = () => (tokens?.length ? this.#waitFor(tokens, request).then(based) : based());
     const { replica, logEnd } = this.#options;

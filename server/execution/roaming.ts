@@ -4,14 +4,13 @@
  */
 import { ReplicaBehindError, TidelineError, TokenUnreachableError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
-import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { decodeToken, type Token } from '../../replica/names/causality-token.ts';
 import type { OtherSites, Replica } from '../../replica/replica.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { type EarlierRequest, nothingSeen } from '../operation/earlier.ts';
 import { isRoaming, type OperationRequest } from '../operation/request.ts';
 import { codeOf, type Result } from '../operation/result.ts';
-import { runAfterBase } from './base-token.ts';
+import { type BasedMutation, runAfterBase } from './base-token.ts';
 
 const problems = {
   version: 'this site lacks writes that the device shows: send the mutation again once the device has synced here',
@@ -57,7 +56,7 @@ export async function runBased(
   replica: Replica,
   earlier: EarlierRequest,
   request: OperationRequest,
-  mutate: () => MaybePromise<Result>,
+  mutate: BasedMutation,
 ): Promise<Result> {
   const { otherSites } = replica;
   const foreign = isRoaming(request) ? basesOf(earlier, request).filter((token) => otherSites.gave(token)) : [];

@@ -55,29 +55,45 @@ it('W4: a replica that is cut off takes a write whose token it lacks, and refuse
   expect(await b.ann.read('notes', 'n')).toEqual({ _id: 'n', text: 'b', conflicts: {} });
 });
 
-it('V9: a replica that is cut off puts off a write to a row that was shown at a later version', async () => {
-  const { a, b } = await openTwo();
-  const after = await a.bob.write(edit('set: { text: "seen" }'));
-  await b.ann.read('tasks', 't', after);
-  b.server.cutFromRedis();
-  await settled();
-  const token = await a.bob.write(upsert('notes', '_id: "n", text: "later"'));
-  const causality = {
-    basedOn: after,
-    after,
-    collections: [],
-    lastContact: token,
-    shown: [{ token, rows: ['tasks t'] }],
-  };
-  const clear = edit('set: { state: "begun" }, remove: [text]');
+describe.each([
+  ['basedOn', (token: string): Causality => ({ basedOn: token })],
+  [
+    'the token of a shown row',
+    (token: string, after: string): Causality => ({
+      basedOn: after,
+      after,
+      collections: [],
+      lastContact: token,
+      shown: [{ token, rows: ['tasks t'] }],
+    }),
+  ],
+])('W4: a replica that is cut off, and lacks %s,', (_, causalityOf) => {
+  const begun = 'set: { state: "begun" }';
+  it.each([
+    ['of a field', edit(`${begun}, remove: [text]`), { text: null, labels: ['a', 'b'] }],
+    ['of a member', edit(`${begun}, discard: { labels: ["a"] }`), { text: 'seen', labels: ['b'] }],
+    ['by a new set', edit('set: { state: "begun", labels: ["c"] }'), { text: 'seen', labels: ['c'] }],
+    ['of a document', remove('tasks', 't'), null],
+  ])('puts off the removal %s', async (_, removal, left) => {
+    const { a, b } = await openTwo();
+    const after = await a.bob.write(edit('set: { text: "seen" }'));
+    await b.ann.read('tasks', 't', after);
+    b.server.cutFromRedis();
+    await settled();
+    const causality = causalityOf(await a.bob.write(upsert('notes', '_id: "n", text: "later"')), after);
 
-  expect((await b.ann.send(clear, causality)).outcome).toBe('REPLICA_BEHIND');
-  b.server.healRedis();
-  await settled();
-  const cleared = await b.ann.write(clear, causality);
+    expect((await b.ann.send(removal, causality)).outcome).toBe('REPLICA_BEHIND');
+    b.server.healRedis();
+    await settled();
+    const token = await b.ann.write(removal, causality);
 
-  const { state, text } = await a.bob.read('tasks', 't', cleared);
-  expect({ state, text }).toEqual({ state: 'begun', text: undefined });
+    const { data } = await a.admin.post(
+      'graphql',
+      { query: '{ task(id: "t") { text labels } }' },
+      { 'causality-token': token },
+    );
+    expect(data.task).toEqual(left);
+  });
 });
 
 describe('a pushed removal', () => {
