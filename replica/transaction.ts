@@ -54,7 +54,7 @@ export interface EarlierWrite {
   readonly order?: number | undefined;
   /** At a hub or a spoke, the client's earlier writes may still be at another site. */
   readonly isAtLinkedSite?: boolean | undefined;
-  /** Whether the replica lacks one of these tokens, and may still get it. */
+  /** Whether the replica lacks a version that the client had seen, and may still get it. Removals are refused then. */
   readonly isBaseToCome?: boolean | undefined;
   /** Learns of each document that a run looks up by its id, also of a missing one. */
   readonly onRead?: (collection: string, id: string) => void;

@@ -47,6 +47,7 @@ export interface UpsertArguments {
 
 export function upsert(_: unknown, args: UpsertArguments, context: Context): MaybePromise<DocumentPayload> {
   const collection = openCollection(context, args.collection);
+  // Only a device's mutation and an adapter's push have `mustRemove`.
   const check = context.mustRemove && !context.device ? checkPushed : checkDefined;
   const request = upsertOf(context, collection, args.document, 'document', args.strategy, [], check);
   return writeOne(context, request, (document) => ({ document }));

@@ -120,7 +120,7 @@ export class ClientSight implements MissedRemovals {
 
   /**
    * W4. Under a token that is not here yet, the client counts as having seen nothing, so a removal would take nothing.
-   * @throws {PreconditionFailedError}
+   * @throws {PreconditionFailedError} the server answers it with `REPLICA_BEHIND`, so that the client tries again
    */
   checkCanRemove(collection: string, id: string): void {
     if (!this.#write.isBaseToCome) return;

@@ -48,7 +48,7 @@ export interface RunOptions {
   readonly firstTime?: Time | undefined;
 }
 
-/** A `set` of a map removes the former keys. */
+/** A `set` of an object counts too, because it drops the keys that the object lacks. */
 const removesValues = (operation: UpdateOperation): boolean =>
   operation.kind === 'remove' || (operation.kind === 'set' && isValueObject(operation.value));
 

@@ -10,7 +10,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { type EarlierRequest, nothingSeen } from '../operation/earlier.ts';
 import { codeOf, type Result } from '../operation/result.ts';
 
-/** @see EarlierWrite.isBaseToCome */
+/** @param isBaseToCome whether the replica lacks a version that the client had seen, and may still get it */
 export type BasedMutation = (isBaseToCome: boolean) => MaybePromise<Result>;
 
 /** Refusals that a document may cause which the client has seen, and the replica lacks. */
