@@ -17,7 +17,7 @@ export interface RedisCluster extends AsyncDisposable {
   ownerOf(key: string): Promise<RedisServer>;
   /** Resolves when every running node takes writes. A restarted one needs a while. */
   settled(): Promise<void>;
-  /** Moves a key's slot with its data to another master, as an operator would. */
+  /** Moves a key's slot with its data to another master, as an operator would. Resolves when all nodes know it. */
   moveSlot(key: string): Promise<void>;
 }
 
@@ -39,13 +39,14 @@ export async function startRedisCluster({
     }
     const masters = servers.slice(0, masterCount);
     await join(servers, masters);
+    const byId = new Map(await Promise.all(servers.map(async (server) => [await idOf(server), server] as const)));
     return {
       masters,
       replicas: servers.slice(masterCount),
       url: `redis+cluster://${masters.map(({ port }) => `127.0.0.1:${port}`).join(',')}`,
-      ownerOf: (key) => ownerOf(servers, key),
+      ownerOf: (key) => ownerOf(byId, key),
       settled: () => settled(servers),
-      moveSlot: (key) => moveSlot(servers, masters, key),
+      moveSlot: (key) => moveSlot(byId, masters, key),
       [Symbol.asyncDispose]: close,
     };
   } catch (error) {
@@ -81,9 +82,11 @@ async function join(servers: readonly RedisServer[], masters: readonly RedisServ
   await settled(servers);
 }
 
+const isRunning = ({ client }: RedisServer): boolean => client.status === 'ready';
+
 async function settled(servers: readonly RedisServer[]): Promise<void> {
   await eventually('the cluster takes writes', async () => {
-    const running = servers.filter(({ client }) => client.status === 'ready');
+    const running = servers.filter(isRunning);
     const states = await Promise.all(running.map(async ({ client }) => String(await client.cluster('INFO'))));
     return states.every((state) => state.includes('cluster_state:ok'));
   });
@@ -91,7 +94,6 @@ async function settled(servers: readonly RedisServer[]): Promise<void> {
 
 interface Node {
   readonly id: string;
-  readonly port: number;
   readonly flags: string;
   readonly slots: readonly string[];
 }
@@ -101,8 +103,8 @@ async function nodesOf({ client }: RedisServer): Promise<Node[]> {
     .trim()
     .split('\n');
   return lines.map((line) => {
-    const [id = '', address = '', flags = '', , , , , , ...ranges] = line.split(' ');
-    return { id, port: Number(/:(\d+)/.exec(address)?.[1]), flags, slots: ranges };
+    const [id = '', , flags = '', , , , , , ...ranges] = line.split(' ');
+    return { id, flags, slots: ranges };
   });
 }
 
@@ -116,21 +118,32 @@ const isWithin = (slot: number) => (range: string) => {
   return first !== undefined && last !== undefined && first <= slot && slot <= last;
 };
 
-async function ownerOf(servers: readonly RedisServer[], key: string): Promise<RedisServer> {
-  const votes = new Map<number, number>();
-  for (const server of servers) {
-    if (server.client.status !== 'ready') continue;
+/** A node may announce another port than its own, so only its id names it. */
+type ServersById = ReadonlyMap<string, RedisServer>;
+
+/** @returns for each running node, the server that it takes for the owner of the key's slot */
+function knownOwners(servers: ServersById, key: string): Promise<(RedisServer | undefined)[]> {
+  const knownTo = async (server: RedisServer) => {
     const slot = Number(await server.client.cluster('KEYSLOT', key));
     const owner = (await nodesOf(server)).find((node) => node.slots.some(isWithin(slot)));
-    if (owner !== undefined) votes.set(owner.port, (votes.get(owner.port) ?? 0) + 1);
-  }
-  const [port] = [...votes].sort(([, one], [, other]) => other - one)[0] ?? [];
-  const found = servers.find((server) => server.port === port);
+    return owner && servers.get(owner.id);
+  };
+  return Promise.all(servers.values().filter(isRunning).map(knownTo));
+}
+
+async function ownerOf(servers: ServersById, key: string): Promise<RedisServer> {
+  const owners = (await knownOwners(servers, key)).filter((owner) => owner !== undefined);
+  const votes = [...Map.groupBy(owners, (owner) => owner)];
+  const [found] = votes.sort(([, one], [, other]) => other.length - one.length)[0] ?? [];
   if (found === undefined) throw new Error(`no node owns the slot of ${key}`);
   return found;
 }
 
-async function moveSlot(servers: readonly RedisServer[], masters: readonly RedisServer[], key: string): Promise<void> {
+/**
+ * Only a node that was importing a slot raises its epoch when it gets it. Without that, a ping of the former owner can
+ * take the slot back, and the two nodes then redirect to each other for good.
+ */
+async function moveSlot(servers: ServersById, masters: readonly RedisServer[], key: string): Promise<void> {
   const from = await ownerOf(servers, key);
   const to = masters.find((master) => master !== from);
   if (to === undefined) throw new Error('there is nowhere to move to');
@@ -144,4 +157,7 @@ async function moveSlot(servers: readonly RedisServer[], masters: readonly Redis
     await from.client.migrate('127.0.0.1', to.port, '', 0, 5_000, 'KEYS', ...keys.map(String));
   }
   for (const master of [to, from]) await master.client.cluster('SETSLOT', slot, 'NODE', toId);
+  await eventually('all nodes know the new owner', async () =>
+    (await knownOwners(servers, key)).every((owner) => owner === to),
+  );
 }

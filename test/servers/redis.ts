@@ -63,6 +63,8 @@ export async function startRedis(options: RedisServerOptions = {}): Promise<Redi
   const end = async (signal: NodeJS.Signals) => {
     client.disconnect();
     await child.end(signal);
+    // The process may end before the socket closes, and tests ask the client's status whether the server runs.
+    if (client.status === 'ready') await new Promise((closed) => client.once('close', closed));
   };
   const restart = async () => {
     child = await start(args);

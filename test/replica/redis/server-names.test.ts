@@ -38,7 +38,6 @@ it('stores chunks of any size on all nodes, also after a slot has moved', { time
     await node.client.acl('SETUSER', 'tide', ...documentedRights('test'), '+cluster|slots');
   }
   const chunkKey = (index: number) => `test:snapshot:${'a'.repeat(32)}:${index}`;
-  const slot = Number(await cluster.masters[0]?.client.cluster('KEYSLOT', chunkKey(0)));
   const former = await cluster.ownerOf(chunkKey(0));
   for (const node of cluster.masters) await node.configure('cluster-announce-port', `${fronts.get(node.port)}`);
   await eventually('all nodes announce the fronts', async () => {
@@ -58,9 +57,10 @@ it('stores chunks of any size on all nodes, also after a slot has moved', { time
   for (let index = 1; index < 9; index += 1) await put(index);
   for (const { client } of cluster.masters) expect(await client.keys(`${chunkKey(0).slice(0, -1)}?`)).not.toEqual([]);
 
-  const next = cluster.masters.find((node) => node !== former);
-  const id = String(await next?.client.cluster('MYID'));
-  for (const { client } of cluster.masters) await client.cluster('SETSLOT', slot, 'NODE', id);
+  await cluster.moveSlot(chunkKey(0));
   await put(0);
-  expect(await next?.client.exists(chunkKey(0))).toBe(1);
+
+  const next = await cluster.ownerOf(chunkKey(0));
+  expect(next).not.toBe(former);
+  expect(await next.client.exists(chunkKey(0))).toBe(1);
 });
